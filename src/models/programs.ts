@@ -6,6 +6,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'bayes-scores': async () => (await import('./bayes/program.ts')).bayesScores,
   'bayes-sums': async () => (await import('./bayes/program.ts')).bayesSums,
   'kmeans': async () => (await import('./clusters/lloyd.ts')).kmeansProgram,
+  'copy-rows': async () => (await import('./core/holdout/copy-rows.ts')).copyRowsProgram,
   'feature-counts': async () => (await import('./core/parallel/feature-counts.ts')).featureCountsProgram,
   'host-sums': async () => (await import('./core/parallel/host-sums.ts')).hostSumsProgram,
   'column-moments': async () => (await import('./core/parallel/moments.ts')).columnMoments,

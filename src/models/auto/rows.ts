@@ -7,7 +7,7 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import { openDivision, type DividedTraining } from '../core/holdout/division.ts';
 import { findRowCells } from '../core/holdout/row-cells.ts';
 import { pickSampleRows } from '../core/holdout/row-sample.ts';
-import { readRowAttributes, takeSamplesInSteps } from '../core/holdout/subset.ts';
+import { readRowAttributes } from '../core/holdout/subset.ts';
 import type { Session, TrainRequest } from '../core/model.ts';
 import { concatHosts } from '../core/parallel/host-scan.ts';
 import { localSamples } from '../core/parallel/rows.ts';
@@ -15,14 +15,12 @@ import { readLabels } from '../core/prepare/read-labels.ts';
 import { findShard, type RowAttributes, type Split } from '../splits/attributes.ts';
 import { groupCopies } from '../splits/copies.ts';
 import { assignFolds, splitAt, splitWithin } from '../splits/splitter.ts';
-import { toSteps } from '../../base/steps.ts';
 
 export const divideRows = (session: Session, training: DividedTraining<Samples>) =>
   openDivision(session, training, (data) => ({
     get facts() {
       return readRowAttributes(session.host.arena, data);
     },
-    take: (rows) => takeSamplesInSteps(session.host.arena, data, rows),
   }));
 
 /** The numbers in the whole data set of the rows that each host lists. */
@@ -62,7 +60,6 @@ export async function drawSample(
   let { groups } = data;
   const { split } = await openDivision(session, { model: {}, request }, () => ({
     facts: { rows, cells: (groups ?? times) ? undefined : findRowCells(host.arena, data) },
-    take: () => toSteps(data),
   }));
   const [{ holdout: own }] = (await split(function* (units) {
     groups ??= (yield* groupCopies(units)).groups;

@@ -5,7 +5,7 @@ import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { RowAttributes, Split } from '../../splits/attributes.ts';
 import type { LooseModel, Session, TrainRequest } from '../model.ts';
 import { countSharePartitions } from '../parallel/partition-count.ts';
-import type { SplitUnits } from './subset.ts';
+import { takeSubsetOnThreads } from './subset.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
 export type CreateSplits = (attributes: RowAttributes) => Steps<readonly Split[]>;
@@ -21,23 +21,23 @@ export type DividedTraining<Data> = {
   readonly request: Pick<TrainRequest<Data>, 'data' | 'options' | 'partitions' | 'policy'>;
 };
 
-/** `listUnits`: how a single host divides the data. All hosts must call this. */
+/** `describe`: what the data is split by. All hosts must call this. */
 export async function openDivision<Data extends Dataset>(
   session: Session,
   { model, request }: DividedTraining<Data>,
-  listUnits: (data: Data) => SplitUnits<Data>,
+  describe: (data: Data) => { readonly facts: RowAttributes },
 ): Promise<Division<Data>> {
   const { world } = session;
   const { data, options, partitions: given, policy } = request;
   if (world.size === 1 || model.whole === true) {
-    const { facts, take } = listUnits(data);
+    const { facts } = describe(data);
     return {
       split: (create) => runCooperatively(create(facts), undefined),
-      take: (indices) => runCooperatively(take(indices), undefined),
+      take: (indices) => takeSubsetOnThreads(session, data, indices),
     };
   }
   const { divideShards } = await import('#node-lazy/models/core/holdout/sharded-division');
   const execution = { partitions: given, ...policy };
   const partitions = countSharePartitions({ model, options, world }, execution);
-  return divideShards(session, data, { partitions, readAttributes: () => listUnits(data).facts });
+  return divideShards(session, data, { partitions, readAttributes: () => describe(data).facts });
 }

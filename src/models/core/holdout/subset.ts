@@ -1,14 +1,16 @@
 // Takes a subset of a data set's rows as a new data set. Rows are copied: spilled ones to the end of their file, where
 // the next subset of the same data set replaces them.
-import type {
-  Corpus,
-  Dataset,
-  Ratings,
-  SampleBlock,
-  Samples,
-  Target,
+import {
+  countRecords,
+  type Corpus,
+  type Dataset,
+  type Ratings,
+  type SampleBlock,
+  type Samples,
+  type Target,
 } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import { chooseWorkerCount } from '../../../base/threads.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { readLabels } from '../prepare/read-labels.ts';
 import { findRowCells } from './row-cells.ts';
@@ -16,36 +18,12 @@ import { storeBlock } from './store-block.ts';
 import type { RowAttributes } from '../../splits/attributes.ts';
 import { takeGroupsAndTimes, takeOffsets } from '../../../engine/dataset/rows/row-values.ts';
 import { createLocationCopier, leasedRows } from '../../../engine/dataset/rows/file-blocks.ts';
-import { cellCost, forEachInSteps, runToCompletion, type Steps } from '../../../base/steps.ts';
-
-/** Some rows of a list of blocks. `visit` gets each row's block, its index there, and its index among these rows. */
-type RowLocations<Block> = {
-  readonly count: number;
-  forEach(width: number, visit: (block: Block, at: number, i: number) => void): Steps;
-};
-
-function* locateRows<Block>(
-  blocks: readonly Block[],
-  countRows: (block: Block) => number,
-  rows: ArrayLike<number>,
-): Steps<RowLocations<Block>> {
-  let all = 0;
-  const starts = blocks.map((block) => (all += countRows(block)) - countRows(block));
-  const indices = new Int32Array(rows.length);
-  let b = 0;
-  yield* forEachInSteps(rows.length, cellCost, (i) => {
-    while (starts[b]! > rows[i]!) b -= 1;
-    while (b + 1 < starts.length && starts[b + 1]! <= rows[i]!) b += 1;
-    indices[i] = b;
-  });
-  return {
-    count: rows.length,
-    forEach: (width, visit) =>
-      forEachInSteps(rows.length, cellCost + width, (i) =>
-        visit(blocks[indices[i]!]!, rows[i]! - starts[indices[i]!]!, i),
-      ),
-  };
-}
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { forEachRange, runToCompletion, type Steps } from '../../../base/steps.ts';
+import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
+import type { Session } from '../model.ts';
+import { countEntries, runLocal } from '../train/run.ts';
+import { copyRows, copyRowsProgram, forEachStretch, type RowCopy } from './copy-rows.ts';
 
 /** Attributes of the rows that decide how they are divided into parts, such as classes, groups and times. */
 export function readRowAttributes(arena: Arena, data: Samples): RowAttributes {
@@ -59,59 +37,82 @@ export function readRowAttributes(arena: Arena, data: Samples): RowAttributes {
   };
 }
 
-/** Copies the targets and sparse entries of rows. `valuesAddress`: address of a block's values; absent for dense rows. */
-function* takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'index'>>(
-  { i32, copy, allocate }: Arena,
-  { count, forEach }: RowLocations<Block>,
-  valuesAddress: ((block: Block) => number) | undefined,
+/** Rows that have their memory. `finish` returns them, once `copy` is carried out. */
+type PlannedRows<T> = { readonly copy: RowCopy; finish(): T };
+
+/** Allocates the arrays of a new block. Kernels read 16 bytes at a time. */
+function createPlanner<Block>(
+  { allocate }: Arena,
+  blocks: readonly Block[],
+  countRows: (block: Block) => number,
 ) {
-  const findEntry = (block: Block, at: number) => i32[block.rowStart / 4 + at]!;
-  let nonzeros = 0;
-  if (valuesAddress)
-    yield* forEach(0, (block, at) => (nonzeros += findEntry(block, at + 1) - findEntry(block, at)));
-  const alloc = (cells: number) => allocate(cells * 4 + 16);
-  const [target, rowStart] = [alloc(count), alloc(count + 1)];
-  const [index, values] = [alloc(nonzeros), alloc(nonzeros)];
-  let entry = 0;
-  yield* forEach((2 * nonzeros) / (count || 1), (block, at, i) => {
-    i32[target / 4 + i] = i32[block.target / 4 + at]!;
-    i32[rowStart / 4 + i] = entry;
-    if (valuesAddress === undefined) return;
-    const from = findEntry(block, at);
-    const entries = findEntry(block, at + 1) - from;
-    copy(index + entry * 4, block.index + from * 4, entries * 4);
-    copy(values + entry * 4, valuesAddress(block) + from * 4, entries * 4);
-    entry += entries;
-  });
-  i32[rowStart / 4 + count] = entry;
-  return { own: { nonzeros, target, rowStart, index }, values };
+  let all = 0;
+  return {
+    starts: [0, ...blocks.map((block) => (all += countRows(block)))],
+    place: (bytes: number, locate: (block: Block) => number) => ({
+      to: allocate(bytes + 16),
+      from: blocks.map(locate),
+    }),
+  };
 }
 
-/** Copies the f64 labels of rows, if they have any. */
-function* takeExactLabels(
-  { allocate, copy }: Arena,
-  { count, forEach }: RowLocations<SampleBlock>,
-): Steps<Pick<SampleBlock, 'exact'>> {
-  let areExact = count > 0;
-  yield* forEach(0, (block) => (areExact &&= block.exact !== undefined));
-  if (!areExact) return {};
-  const exact = allocate(8 * count + 16);
-  yield* forEach(2, (block, at, i) => copy(exact + 8 * i, block.exact! + 8 * at, 8));
-  return { exact };
+/** Places the targets and sparse entries of rows. `locateValues`: the address of a block's values; absent for dense rows. */
+function* planEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'index'>>(
+  { i32 }: Arena,
+  { starts, place }: ReturnType<typeof createPlanner<Block>>,
+  rows: ArrayLike<number>,
+  locateValues: ((block: Block) => number) | undefined,
+) {
+  const target = place(4 * rows.length, (block) => block.target);
+  const rowStart = place(4 * (rows.length + 1), (block) => block.rowStart);
+  const newStarts = i32.subarray(rowStart.to / 4, rowStart.to / 4 + rows.length + 1).fill(0);
+  const addLengths = (block: number, at: number, to: number, count: number) => {
+    const old = rowStart.from[block]! / 4 + at;
+    for (let i = 1; i <= count; i++) newStarts[to + i] = newStarts[to]! + i32[old + i]! - i32[old]!;
+  };
+  if (locateValues)
+    yield* forEachRange(rows.length, 2, (first, last) =>
+      forEachStretch(starts, rows, { first, last }, addLengths),
+    );
+  const nonzeros = newStarts[rows.length]!;
+  const index = place(4 * nonzeros, (block) => block.index);
+  const values = place(4 * nonzeros, locateValues ?? (() => 0));
+  const sparse = locateValues && { sparse: { rowStart, entries: [index, values] } };
+  return {
+    copy: { starts, cells: [target], records: [], ...sparse },
+    own: { nonzeros, target: target.to, rowStart: rowStart.to, index: index.to },
+    values: values.to,
+  };
 }
 
-function* takeRemainders(
-  { allocate, copy }: Arena,
-  { blocks }: Samples,
-  { count, forEach }: RowLocations<SampleBlock>,
-): Steps<Pick<SampleBlock, 'remainders'>> {
+function* planBlock(
+  arena: Arena,
+  { blocks, storage, stride }: Samples,
+  rows: ArrayLike<number>,
+): Steps<PlannedRows<SampleBlock>> {
+  const planner = createPlanner(arena, blocks, (block) => block.rows);
+  const isSparse = storage === 'csr';
+  const locateValues = isSparse ? ({ value }: SampleBlock) => value : undefined;
+  const { copy, own, values } = yield* planEntries(arena, planner, rows, locateValues);
+  const records: RowCopy['records'][number][] = [];
+  const placeRecords = (bytes: number, locate: (block: SampleBlock) => number) => {
+    const array = planner.place(rows.length * bytes, locate);
+    if (bytes > 0) records.push({ ...array, bytes });
+    return array.to;
+  };
+  const x = placeRecords(isSparse ? 0 : stride * (storage === 'u8' ? 1 : 4), (block) => block.x);
+  let areExact = rows.length > 0 && blocks.some(({ exact }) => exact !== undefined);
+  if (areExact && blocks.some(({ exact }) => exact === undefined))
+    forEachStretch(planner.starts, rows, { first: 0, last: rows.length }, (block) => {
+      areExact &&= blocks[block]!.exact !== undefined;
+    });
+  const exact = areExact && { exact: placeRecords(8, (block) => block.exact!) };
   const { width = 0 } = blocks[0]?.remainders ?? {};
-  if (width === 0) return {};
-  const [to, bytes] = [allocate(4 * count * width), 4 * width];
-  yield* forEach(width, (block, at, i) =>
-    copy(to + i * bytes, block.remainders!.at + at * bytes, bytes),
-  );
-  return { remainders: { at: to, width } };
+  const remainders = width > 0 && {
+    remainders: { at: placeRecords(4 * width, (block) => block.remainders!.at), width },
+  };
+  const block = { ...own, ...exact, ...remainders, rows: rows.length, x, value: values };
+  return { copy: { ...copy, records }, finish: () => block };
 }
 
 /** Copies what rows have outside their blocks. */
@@ -147,34 +148,6 @@ function takeRowValues(arena: Arena, data: Samples, rows: ArrayLike<number>): Pa
   };
 }
 
-/** Copies rows to memory, also from a spill file. */
-export const takeSamples = (arena: Arena, data: Samples, rows: ArrayLike<number>): Samples =>
-  runToCompletion(takeSamplesInSteps(arena, data, rows));
-
-function* takeBlock(arena: Arena, data: Samples, rows: ArrayLike<number>): Steps<SampleBlock> {
-  const copy = createLocationCopier(arena, data.spill);
-  const count = rows.length;
-  // Kernels read dense rows 16 bytes at a time.
-  const alloc = (bytes: number) => arena.allocate(bytes + 16);
-  const rowBytes = data.stride * (data.storage === 'u8' ? 1 : 4);
-  const locations = yield* locateRows(data.blocks, (block) => block.rows, rows);
-  const isSparse = data.storage === 'csr';
-  const { own, values } = yield* takeEntries(
-    { ...arena, copy },
-    locations,
-    isSparse ? ({ value }) => value : undefined,
-  );
-  const x = alloc(count * rowBytes);
-  if (!isSparse) {
-    yield* locations.forEach(rowBytes / 4, (block, at, i) =>
-      copy(x + i * rowBytes, block.x + at * rowBytes, rowBytes),
-    );
-  }
-  const exact = yield* takeExactLabels({ ...arena, copy }, locations);
-  const remainders = yield* takeRemainders(arena, data, locations);
-  return { ...own, ...exact, ...remainders, rows: count, x, value: values };
-}
-
 const withBlocks = (
   arena: Arena,
   data: Samples,
@@ -189,13 +162,88 @@ const withBlocks = (
   ...takeRowValues(arena, data, rows),
 });
 
-export function* takeSamplesInSteps(
-  arena: Arena,
-  data: Samples,
-  rows: ArrayLike<number>,
-): Steps<Samples> {
-  return withBlocks(arena, data, rows, [yield* takeBlock(arena, data, rows)]);
+function* planSamples(arena: Arena, data: Samples, rows: ArrayLike<number>) {
+  const { copy, finish } = yield* planBlock(arena, data, rows);
+  return { copy, finish: () => withBlocks(arena, data, rows, [finish()]) };
 }
+
+function planRatings(arena: Arena, data: Ratings, count: number): PlannedRows<Ratings> {
+  const { starts, place } = createPlanner(arena, data.blocks, (block) => block.count);
+  const user = place(4 * count, (block) => block.user);
+  const item = place(4 * count, (block) => block.item);
+  const value = place(4 * count, (block) => block.value);
+  const finish = () => {
+    const values = arena.f32.subarray(value.to / 4, value.to / 4 + count);
+    let [sum, minimum, maximum] = [0, Infinity, -Infinity];
+    for (let i = 0; i < count; i++) {
+      sum += values[i]!;
+      minimum = Math.min(minimum, values[i]!);
+      maximum = Math.max(maximum, values[i]!);
+    }
+    const blocks = [{ count, user: user.to, item: item.to, value: value.to }];
+    return { ...data, count, mean: sum / count, minimum, maximum, blocks };
+  };
+  return { copy: { starts, cells: [user, item, value], records: [] }, finish };
+}
+
+function* planDocuments(arena: Arena, data: Corpus, documents: ArrayLike<number>) {
+  const planner = createPlanner(arena, data.blocks, (block) => block.documents);
+  const { copy, own, values } = yield* planEntries(arena, planner, documents, ({ count }) => count);
+  const [{ nonzeros }, { names, dates }] = [own, data];
+  const finish = (): Corpus => {
+    const tokens = arena.i32
+      .subarray(values / 4, values / 4 + nonzeros)
+      .reduce((sum, count) => sum + count, 0);
+    return {
+      ...data,
+      documents: documents.length,
+      first: 0,
+      tokens,
+      nonzeros,
+      names: names.length === 0 ? names : Array.from(documents, (document) => names[document]!),
+      ...(dates && { dates: Float64Array.from(documents, (document) => dates[document]!) }),
+      blocks: [{ ...own, documents: documents.length, tokens, count: values }],
+    };
+  };
+  return { copy, finish };
+}
+
+function* planSubset(
+  arena: Arena,
+  data: Dataset,
+  rows: ArrayLike<number>,
+): Steps<PlannedRows<Dataset>> {
+  if (data.kind === 'ratings') return planRatings(arena, data, rows.length);
+  if (data.kind === 'corpus') return yield* planDocuments(arena, data, rows);
+  return yield* planSamples(arena, data, rows);
+}
+
+/** The numbers that are copied for an average row. */
+const measureRow = (data: Dataset, { starts }: RowCopy) =>
+  4 + countEntries(data) / (starts.at(-1) || 1);
+
+/** Plans and copies rows on this thread, also from a spill file. */
+function* copyInSteps<T>(
+  arena: Arena,
+  data: Dataset,
+  rows: ArrayLike<number>,
+  plan: Steps<PlannedRows<T>>,
+): Steps<T> {
+  const { copy, finish } = yield* plan;
+  const spill = data.kind === 'samples' ? data.spill : undefined;
+  const memory = { i32: arena.i32, copy: createLocationCopier(arena, spill) };
+  yield* forEachRange(rows.length, measureRow(data, copy), (first, last) =>
+    copyRows(memory, copy, rows, { first, last }),
+  );
+  return finish();
+}
+
+/** Copies rows to memory, also from a spill file. */
+export const takeSamplesInSteps = (arena: Arena, data: Samples, rows: ArrayLike<number>) =>
+  copyInSteps(arena, data, rows, planSamples(arena, data, rows));
+
+export const takeSamples = (arena: Arena, data: Samples, rows: ArrayLike<number>): Samples =>
+  runToCompletion(takeSamplesInSteps(arena, data, rows));
 
 /** Copies spilled rows through the memory, a block at a time. */
 function* takeSpilledRows(arena: Arena, data: Samples, rows: ArrayLike<number>): Steps<Samples> {
@@ -208,7 +256,7 @@ function* takeSpilledRows(arena: Arena, data: Samples, rows: ArrayLike<number>):
       (_, i) => rows[first + i]!,
     );
     const mark = arena.mark();
-    const block = yield* takeBlock(arena, data, part);
+    const block = yield* copyInSteps(arena, data, part, planBlock(arena, data, part));
     const taken = arena.u8.subarray(mark, arena.mark());
     if (copy.length < taken.length) copy = new Uint8Array(2 * taken.length);
     copy.set(taken);
@@ -221,62 +269,36 @@ function* takeSpilledRows(arena: Arena, data: Samples, rows: ArrayLike<number>):
   };
 }
 
-function* takeRatings(arena: Arena, data: Ratings, ratings: ArrayLike<number>): Steps<Ratings> {
-  const { i32, f32 } = arena;
-  const count = ratings.length;
-  const alloc = () => arena.allocate(count * 4 + 16);
-  const [user, item, value] = [alloc(), alloc(), alloc()];
-  let [sum, minimum, maximum] = [0, Infinity, -Infinity];
-  const locations = yield* locateRows(data.blocks, (block) => block.count, ratings);
-  yield* locations.forEach(3, (block, at, i) => {
-    i32[user / 4 + i] = i32[block.user / 4 + at]!;
-    i32[item / 4 + i] = i32[block.item / 4 + at]!;
-    const rating = f32[block.value / 4 + at]!;
-    f32[value / 4 + i] = rating;
-    sum += rating;
-    minimum = Math.min(minimum, rating);
-    maximum = Math.max(maximum, rating);
-  });
-  const blocks = [{ count, user, item, value }];
-  return { ...data, count, mean: sum / count, minimum, maximum, blocks };
-}
-
-function* takeDocuments(arena: Arena, data: Corpus, documents: ArrayLike<number>): Steps<Corpus> {
-  const locations = yield* locateRows(data.blocks, (block) => block.documents, documents);
-  const { own, values } = yield* takeEntries(arena, locations, ({ count }) => count);
-  const { nonzeros } = own;
-  const tokens = arena.i32
-    .subarray(values / 4, values / 4 + nonzeros)
-    .reduce((sum, count) => sum + count, 0);
-  const { names, dates } = data;
-  return {
-    ...data,
-    documents: locations.count,
-    first: 0,
-    tokens,
-    nonzeros,
-    names: names.length === 0 ? names : Array.from(documents, (document) => names[document]!),
-    ...(dates && { dates: Float64Array.from(documents, (document) => dates[document]!) }),
-    blocks: [{ ...own, documents: locations.count, tokens, count: values }],
-  };
-}
+const isSpilled = (data: Dataset): data is Samples =>
+  data.kind === 'samples' && data.spill !== undefined;
 
 /** Copies some of the rows, ratings or documents on this host into a data set of their own. */
-export function takeSubset<Data extends Dataset>(
+export const takeSubset = <Data extends Dataset>(
   arena: Arena,
   data: Data,
-  indices: ArrayLike<number>,
-): Steps<Data> {
-  const all: Dataset = data;
+  rows: ArrayLike<number>,
+) =>
   // TypeScript cannot infer the type of the data from its kind.
-  const take = (): Steps<Dataset> => {
-    if (all.kind === 'samples')
-      return (all.spill ? takeSpilledRows : takeSamplesInSteps)(arena, all, indices);
-    return all.kind === 'ratings'
-      ? takeRatings(arena, all, indices)
-      : takeDocuments(arena, all, indices);
-  };
-  return take() as Steps<Data>;
+  (isSpilled(data)
+    ? takeSpilledRows(arena, data, rows)
+    : copyInSteps(arena, data, rows, planSubset(arena, data, rows))) as Steps<Data>;
+
+/** Like `takeSubset`. The host's threads copy the rows, if there is work for several. */
+export async function takeSubsetOnThreads<Data extends Dataset>(
+  session: Session,
+  data: Data,
+  rows: ArrayLike<number>,
+): Promise<Data> {
+  const { arena, threads } = session.host;
+  const stepNs = countEntries(data) * (rows.length / (countRecords(data) || 1)) + 8 * rows.length;
+  if (isSpilled(data) || chooseWorkerCount(stepNs, threads) === 1)
+    return runCooperatively(takeSubset(arena, data, rows), undefined);
+  const { copy, finish } = await runCooperatively(planSubset(arena, data, rows), undefined);
+  const mark = arena.mark();
+  const options = { ...copy, rows: allocateIntegers(arena, rows), count: rows.length };
+  await runLocal(session, copyRowsProgram, { data, options, stepNs });
+  arena.release(mark);
+  return finish() as Data;
 }
 
 /** What a data set is split by. `take` makes a data set from some of its rows. */

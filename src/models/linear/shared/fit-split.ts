@@ -6,7 +6,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Train } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import type { NumberPredictions } from '../../core/predict/predictions.ts';
-import { takeSamples } from '../../core/holdout/subset.ts';
+import { takeSubsetOnThreads } from '../../core/holdout/subset.ts';
 import { predictRegression } from './regression.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import type { Split } from '../../splits/attributes.ts';
@@ -35,7 +35,7 @@ export async function fitSplit<Options, T>(
   const mark = arena.mark();
   try {
     const { from: _, ...coldRequest } = request;
-    const data = takeSamples(arena, request.data, split.train);
+    const data = await takeSubsetOnThreads(session, request.data, split.train);
     const fitResult = await train(session, {
       ...coldRequest,
       data,
@@ -43,7 +43,7 @@ export async function fitSplit<Options, T>(
     });
     const { weights = 0 } = fitResult.tensors as Readonly<Record<string, number>>;
     const tensors = [{ name: 'weights', shape: [data.columns], at: weights }];
-    const holdout = takeSamples(arena, request.data, split.holdout);
+    const holdout = await takeSubsetOnThreads(session, request.data, split.holdout);
     const predictions = await predictRegression(
       session,
       { model: '', facts: fitResult.facts, tensors },
