@@ -31,11 +31,12 @@ export function visitCells(
 ): void {
   let row = 0;
   for (const block of data.blocks) {
+    const [starts, index] = [block.rowStart >>> 2, block.index >>> 2];
     for (let i = 0; i < block.rows; i++, row++) {
       if (data.storage === 'csr') {
-        const end = i32[block.rowStart / 4 + i + 1]!;
-        for (let entry = i32[block.rowStart / 4 + i]!; entry < end; entry++) {
-          const column = i32[block.index / 4 + entry]! - start;
+        const end = i32[starts + i + 1]!;
+        for (let entry = i32[starts + i]!; entry < end; entry++) {
+          const column = i32[index + entry]! - start;
           if (column < 0 || column >= width) continue;
           visit(row, column, block.value / 4 + entry);
         }
@@ -49,7 +50,7 @@ export function visitCells(
 
 /** The category of each row on this host. A row without a category gets a unique negative number. */
 export function readCategories(arena: Arena, data: Samples, column: Grouping): Int32Array {
-  const categories = Int32Array.from({ length: data.rows }, (_, row) => -1 - row);
+  const categories = new Int32Array(data.rows).map((_, row) => -1 - row);
   const cells = selectCellView(arena, data);
   visitCells(arena, data, toColumnRange(column), (row, category, index) => {
     const value = cells[index]!;

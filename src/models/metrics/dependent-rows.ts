@@ -1,6 +1,7 @@
 // Detects rows that depend on each other, such as a time series, or several rows of one patient. A model that is
 // tested on rows drawn at random from such a table seems better than it is. Pure.
 import { isInt32Array } from '../../base/built-ins.ts';
+import { countOccurrences } from '../../base/lists.ts';
 import type { Report } from './report.ts';
 
 /** Rows count as a time series only if they have at least this many distinct times. */
@@ -22,54 +23,63 @@ const groupsMin = 10;
  */
 const errorRatioMax = { category: 0.25, identifier: 0.9 };
 
-type GroupStats = { rows: number; sum: number; readonly counts: Map<number, number> };
+type Labels = Int32Array | Float32Array | Float64Array;
 
-/** Error of predicting each row's label from the other rows of its group: 0 or 1 for classes, squared for numbers. */
-function leaveOneOutError(
-  labels: ArrayLike<number>,
-  row: number,
-  group: GroupStats,
-  isClass: boolean,
-) {
-  const truth = labels[row]!;
-  if (!isClass) return ((group.sum - truth) / (group.rows - 1) - truth) ** 2;
-  let [maxCount, majority] = [0, truth];
-  for (const [label, count] of group.counts) {
-    const others = label === truth ? count - 1 : count;
-    if (others > maxCount) [maxCount, majority] = [others, label];
+/** The total error of predicting some labels, each from the other rows of a group: 0 or 1 for classes, squared for numbers. */
+function sumLeaveOneOutErrors(group: Labels, labels = group): number {
+  let total = 0;
+  if (!isInt32Array(group)) {
+    let sum = 0;
+    for (const label of group) sum += label;
+    for (const label of labels) total += ((sum - label) / (group.length - 1) - label) ** 2;
+    return total;
   }
-  return majority === truth ? 0 : 1;
+  // Of equally frequent classes, the one that occurs first is the majority.
+  const classes = Array.from(countOccurrences(group), ([label, count], at) => ({
+    label,
+    count,
+    at,
+  }));
+  const [top, next] = classes.sort((a, b) => b.count - a.count);
+  const lead = top!.count - (next?.count ?? 0);
+  if (lead === 0 || (lead === 1 && next !== undefined && next.at < top!.at)) return labels.length;
+  for (const label of labels) if (label !== top!.label) total += 1;
+  return total;
 }
 
-/** True if rows of a group tend to share their label, as a patient's rows do. A model may then memorise the groups. */
+/** Orders the labels by their rows' groups, those without one first. `ends`: where the labels of each group end. */
+function sortByGroup(groups: Int32Array, labels: Labels) {
+  const slots = groups.map((group) => Math.max(0, group + 1));
+  const ends = new Int32Array(slots.reduce((a, b) => Math.max(a, b), 0) + 2);
+  for (const slot of slots) ends[slot + 1]! += 1;
+  for (let slot = 1; slot < ends.length; slot++) ends[slot]! += ends[slot - 1]!;
+  const sorted = labels.slice();
+  for (let row = 0; row < slots.length; row++) sorted[ends[slots[row]!]!++] = labels[row]!;
+  return { sorted, ends };
+}
+
+/**
+ * True if rows of a group tend to share their label, as a patient's rows do. A model may then memorise the groups.
+ * `groups`: the category of each row, or a negative number for a row without one.
+ */
 export function hasGroupLeakage(
   groups: Int32Array,
-  labels: Int32Array | Float32Array | Float64Array,
+  labels: Labels,
   kind: keyof typeof errorRatioMax = 'category',
 ): boolean {
-  const isClass = isInt32Array(labels);
-  const byGroup = new Map<number, GroupStats>();
-  const all: GroupStats = { rows: 0, sum: 0, counts: new Map() };
-  groups.forEach((group, row) => {
-    const stats = byGroup.get(group) ?? { rows: 0, sum: 0, counts: new Map<number, number>() };
-    byGroup.set(group, stats);
-    const label = labels[row]!;
-    for (const each of [stats, all]) {
-      each.rows += 1;
-      each.sum += label;
-      each.counts.set(label, (each.counts.get(label) ?? 0) + 1);
-    }
-  });
-  const several = [...byGroup.values()].filter(({ rows }) => rows > 1).length;
+  const { sorted, ends } = sortByGroup(groups, labels);
+  const alone = sorted.slice();
+  let [several, aloneCount, groupError] = [0, ends[0]!, 0];
+  for (let slot = 1; slot < ends.length; slot++) {
+    const [first, last] = [ends[slot - 1]!, ends[slot]!];
+    if (last - first === 1) alone[aloneCount++] = sorted[first]!;
+    if (last - first < 2) continue;
+    several += 1;
+    groupError += sumLeaveOneOutErrors(sorted.subarray(first, last));
+  }
   if (several < groupsMin) return false;
-  let [groupError, baselineError] = [0, 0];
-  groups.forEach((group, row) => {
-    const stats = byGroup.get(group)!;
-    const plain = leaveOneOutError(labels, row, all, isClass);
-    baselineError += plain;
-    groupError += stats.rows > 1 ? leaveOneOutError(labels, row, stats, isClass) : plain;
-  });
-  return groupError <= errorRatioMax[kind] * baselineError;
+  groupError += sumLeaveOneOutErrors(labels, alone.subarray(0, aloneCount));
+  return groupError <= errorRatioMax[kind] * sumLeaveOneOutErrors(labels);
 }
 
 /** Thresholds of `isWorseThanRandomSplit`: the ratio of mean absolute errors for numbers, and the drop in accuracy for classes. */

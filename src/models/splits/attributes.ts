@@ -3,7 +3,6 @@ import { isFloat32Array, isInt32Array } from '../../base/built-ins.ts';
 import type { Range } from '../../base/ranges.ts';
 import { singleHostPeers, type Peers } from './peers.ts';
 import {
-  forEachInSteps,
   STEP_NUMBERS,
   type Steps,
   cellCost,
@@ -88,7 +87,7 @@ export function* listStrata(
   labels: RowAttributes['labels'],
   order: Int32Array,
   rows = labels?.length ?? 0,
-): Steps<readonly (Int32Array | number[])[]> {
+): Steps<readonly Int32Array[]> {
   if (labels === undefined) return [order];
   const distinct = new Map<unknown, number>();
   const [codes, stepRows] = [new Int32Array(labels.length), STEP_NUMBERS / 4];
@@ -99,8 +98,16 @@ export function* listStrata(
   }
   // Labels with the same text, such as 1 and '1', are one class.
   const texts = Array.from(distinct.keys(), String);
-  const strata = new Map(texts.toSorted().map((text) => [text, [] as number[]]));
-  const byCode = texts.map((text) => strata.get(text)!);
-  yield* forEachInSteps(order.length, 4, (i) => byCode[codes[order[i]!]!]!.push(order[i]!));
-  return [...strata.values()].filter(({ length }) => length > 0);
+  const ranks = new Map([...new Set(texts)].sort().map((text, rank) => [text, rank]));
+  const byCode = Int32Array.from(texts, (text) => ranks.get(text)!);
+  const [ordered, sizes] = [new Int32Array(order.length), new Int32Array(ranks.size)];
+  yield* forEachRange(order.length, 4, (first, last) => {
+    for (let i = first; i < last; i++) sizes[(ordered[i] = byCode[codes[order[i]!]!]!)]! += 1;
+  });
+  const strata = Array.from(sizes, (size) => new Int32Array(size));
+  sizes.fill(0);
+  yield* forEachRange(order.length, 2, (first, last) => {
+    for (let i = first; i < last; i++) strata[ordered[i]!]![sizes[ordered[i]!]!++] = order[i]!;
+  });
+  return strata.filter(({ length }) => length > 0);
 }

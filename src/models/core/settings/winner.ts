@@ -24,10 +24,11 @@ export function measureGain(candidate: Score, reference: Score): number {
     const gain = reference.loss - candidate.loss;
     return gain && gain / (Math.abs(reference.loss) * Math.sqrt(2 / (reference.rows ?? 1)));
   }
-  const gains = before
-    .map((loss, i) => loss - after[i]!)
-    .sort((a, b) => a - b)
-    .slice(0, -1);
+  const gains = before.map((loss, i) => loss - after[i]!);
+  gains.splice(
+    gains.reduce((top, gain, i) => (gain > gains[top]! ? i : top), 0),
+    1,
+  );
   const total = sumBy(gains);
   return total && total / Math.sqrt(sumBy(gains, (gain) => (gain - total / gains.length) ** 2));
 }

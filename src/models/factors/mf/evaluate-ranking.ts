@@ -101,9 +101,12 @@ async function listUserItems(
   data: Ratings,
   { minRating, users }: { readonly minRating: number; readonly users: readonly number[] },
 ): Promise<readonly (readonly number[])[]> {
-  const itemsByUser = new Map(users.map((user) => [user, [] as number[]]));
-  forEachPair(session, data, minRating, (user, item) => itemsByUser.get(user)?.push(item));
-  const shards = await gatherFromShards(session, data, [...itemsByUser.values()]);
+  const [slots, own] = [new Int32Array(data.users).fill(-1), users.map((): number[] => [])];
+  users.forEach((user, slot) => (slots[user] = slot));
+  forEachPair(session, data, minRating, (user, item) => {
+    if (slots[user]! >= 0) own[slots[user]!]!.push(item);
+  });
+  const shards = await gatherFromShards(session, data, own);
   return users.map((_, i) => shards.flatMap((lists) => lists[i]!));
 }
 
