@@ -12,7 +12,7 @@
 //   cyclic    the next in order                                  filtered
 //   static    the next of fixed blocks that cost about the same  filtered
 //
-// If correlations are given, correlated variables are rejected and proposed again soon.
+// If correlations are given, correlated variables are rejected. All kinds but `random` propose them first next time.
 import { assert } from '../../base/assert.ts';
 import { refuseRenamedFields } from '../../base/renamed-fields.ts';
 import { SystemError } from '../../base/errors.ts';
@@ -95,14 +95,22 @@ export type ScheduleOptions = {
 
 /** The picker of a range of the variables. */
 export function createPicker(
-  options: Pick<ScheduleOptions, 'kind' | 'phaseSize' | 'select' | 'squared' | 'floor' | 'costs'>,
+  options: Pick<
+    ScheduleOptions,
+    'kind' | 'phaseSize' | 'select' | 'squared' | 'floor' | 'costs' | 'correlations'
+  >,
   range: Range,
 ): Picker {
   const { kind, phaseSize, costs = () => 1 } = options;
   switch (kind) {
     case 'dynamic': {
       const { select = 'sample', squared = false, floor = 0.01 } = options;
-      return createPriorityPicker(range, { select, squared, floor });
+      return createPriorityPicker(range, {
+        select,
+        squared,
+        floor,
+        isFiltered: options.correlations !== undefined,
+      });
     }
     case 'random':
       return createRandomPicker(range);

@@ -91,6 +91,24 @@ for (const [what, squared, floor] of [
   });
 }
 
+test('dynamic: a variable at 0 gets its turn, although it correlates with all that change', () => {
+  for (const phaseSize of [1, 2, 4]) {
+    const variables = 40;
+    const changes = Array.from({ length: variables }, (_, j) => (j % 4 === 0 ? 1 : 0));
+    const correlations = createCorrelations({ threshold: 0.3 });
+    const all = Int32Array.from(changes.keys());
+    correlations.note(
+      all,
+      [...all].flatMap((j) => Array.from(all, (k) => (j === k ? 1 : 0.5))),
+    );
+    // A third of all draws go by η, so 120 draws visit all variables.
+    const counts = frequencies(changes, { phaseSize, correlations, floor: 0.125 }, 300);
+    assert.ok(Math.min(...counts) >= 1, counts.join(' '));
+    const changing = counts.reduce((sum, count, j) => sum + count * changes[j]!, 0);
+    assert.ok(changing > 150, 'the others are still preferred');
+  }
+});
+
 test('random: variables are drawn uniformly, regardless of their updates', () => {
   const counts = frequencies([5, 0, 0, 1, 0, 9, 0, 0], { kind: 'random' }, 8000);
   assert.ok(

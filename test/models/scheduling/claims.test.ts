@@ -1,6 +1,7 @@
 // Claims of the papers about scheduled coordinate descent, checked on designs with known correlations. Names and
 // statements: T8, T9, T11 and T12 of Xing et al. 2015, Lee et al. 2014 and Bradley et al. 2011. Counts, never
 // times; drawn by seeds.
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { computeCorrelations, oneByOne, optimum, spectralRadius } from '../../oracle/coordinate.ts';
@@ -12,6 +13,8 @@ import {
   type PhasesTestOptions,
   type Solution,
 } from '../../helpers/designs.ts';
+import { packageFolder } from '../../helpers/command.ts';
+import { trainUntil } from '../../helpers/early-end.ts';
 import { drive, withDrivenHost } from '../../helpers/driven.ts';
 import { all, longTest, some } from '../../helpers/long.ts';
 
@@ -27,9 +30,10 @@ function reached({ trace, start }: Solution, least: number, share: number) {
   return row ?? { updates: Infinity, phases: Infinity, objective: NaN, gap: NaN };
 }
 
+const speeches = join(packageFolder, 'examples/data/sotu.tsv.gz');
 const fine = { certifyEvery: 0.1, tol: 1e-9 } as const;
 
-test('T8: priorities |δβ| + η and (δβ)² converge faster than uniform sampling', async () => {
+test('T8: without the filter, priorities |δβ| + η and (δβ)² converge faster than uniform sampling', async () => {
   await withDrivenHost((host) => {
     for (const seed of [1, 2, 3]) {
       const J = 300;
@@ -52,6 +56,20 @@ test('T8: priorities |δβ| + η and (δβ)² converge faster than uniform sampl
       assert.ok(linear < uniform / 2 && squared < uniform / 2, says);
     }
   });
+});
+
+test('T8: with the filter, last changes need at most 0.4 of the updates of uniform sampling on real text', async () => {
+  const line = `--label year --text text --drop party --alpha-ratio 0.1 --updates independent --tol 0.01 --threads 1`;
+  const countUpdates = async (option: string) => {
+    const { done } = await trainUntil(['lasso', speeches, ...`${line} ${option}`.split(' ')]);
+    assert.ok(done.converged && done.metrics.rejected > 0);
+    return done.metrics.updates;
+  };
+  const [dynamic, random] = [
+    await countUpdates('--priority last-change'),
+    await countUpdates('--schedule random'),
+  ];
+  assert.ok(dynamic <= 0.4 * random, `dynamic ${dynamic}, random ${random}`);
 });
 
 longTest(
@@ -195,7 +213,7 @@ test('T12: more than J/ρ(XᵀX) + 1 parallel updates diverge unless they are sc
 });
 
 longTest(
-  "dynamic scheduling reaches the same gap in at most a third of random's updates",
+  "priorities from full gradients reach the same gap in at most a third of random's updates",
   async () => {
     await withDrivenHost((host) => {
       // Random sees its end as soon as it comes.

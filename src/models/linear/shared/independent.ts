@@ -47,10 +47,10 @@ export const independentOptions = {
     'independent: maximum correlation of variables updated in parallel; 1: no limit',
     { default: 0.1, above: 0, max: 1 },
   ),
-  priority: choice('independent: a dynamic schedule orders variables by |Δ| or by Δ²', [
-    'change',
-    'square',
-  ]),
+  priority: choice(
+    'independent: a dynamic schedule orders variables by |Δ| or by Δ², and resets these from the full gradient at each check of the gap; last-change: by |Δ| alone, as in the paper',
+    ['change', 'square', 'last-change'],
+  ),
   pipeline: integer(
     'independent: number of earlier phases that can be in flight, whose updates a new phase ' +
       'does not see',
@@ -115,7 +115,7 @@ function toSolverOptions(
       threshold: options.dependencyThreshold,
       squared: options.priority === 'square',
       floor: 0.01,
-      refresh: true,
+      refresh: options.priority !== 'last-change',
       schedulers: options.schedulers,
     },
   };

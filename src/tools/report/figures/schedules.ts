@@ -6,19 +6,21 @@ import { seedsText, splitArgs, type Drawing, type ReportSettings, type Figure } 
 import { findTrainResult, listProgress, type Results, type Run } from '../run.ts';
 import { medianRange, formatMedianRange, type Point } from '../median-range.ts';
 
-const schedules = [
-  { name: 'dynamic', style: 2 },
-  { name: 'static', style: 0 },
-  { name: 'random', style: 1 },
-] as const;
-type Schedule = (typeof schedules)[number]['name'];
-const unfiltered = { name: 'dynamic, without the filter', style: 4 } as const;
+/** `dynamic` has the paper's priorities. Those of `reset` come from gradients that the gap checks compute anyway. */
+const schedules = {
+  dynamic: { name: 'dynamic', style: 3, args: ['--priority', 'last-change'] },
+  static: { name: 'static', style: 0, args: ['--schedule', 'static'] },
+  random: { name: 'random', style: 1, args: ['--schedule', 'random'] },
+  reset: { name: 'dynamic, with full gradients', style: 2, args: [] },
+} as const;
+type Schedule = keyof typeof schedules;
+const scheduleNames = Object.keys(schedules) as readonly Schedule[];
 
 /** Duality gap at which runs end, as a share of the objective at zero weights. */
 const chooseTolerance = ({ quick }: ReportSettings) => (quick ? 0.03 : 0.01);
 /** Number of simultaneous updates that diverges without the filter. */
 const largePhase = 128;
-/** The claim holds if the other schedules need at least this many times the updates of the dynamic one. */
+/** The gain in updates that counts as clear. */
 const minUpdateRatio = 2;
 
 function lassoRun(
@@ -42,7 +44,7 @@ function lassoRun(
 }
 
 const scheduled = (settings: ReportSettings, seed: number, schedule: Schedule) =>
-  lassoRun(settings, seed, ['--schedule', schedule], `${schedule} schedule`);
+  lassoRun(settings, seed, schedules[schedule].args, schedules[schedule].name);
 
 /** The same run, timed with nothing else running; a quick report only counts updates. */
 const timedRun = (settings: ReportSettings, seed: number, schedule: Schedule): Run => ({
@@ -125,19 +127,18 @@ type LargePhaseResult = ReturnType<typeof collectLargePhase>;
 
 /** Each schedule's curves, and the other schedules' updates and time relative to the dynamic one. */
 function compare(settings: ReportSettings, results: Results) {
-  const series = schedules.map(({ name, style }) => {
-    const runs = listSeeds(settings, name).map((seed): Curve => {
-      return { seed, points: readGapCurve(results, scheduled(settings, seed, name)) };
+  const readCurves = (schedule: Schedule) =>
+    listSeeds(settings, schedule).map((seed): Curve => {
+      return { seed, points: readGapCurve(results, scheduled(settings, seed, schedule)) };
     });
-    return { name, style, runs };
+  const series = scheduleNames.map((schedule) => {
+    const { name, style } = schedules[schedule];
+    return { name, style, runs: readCurves(schedule) };
   });
-  const times = (other: number) =>
-    medianRange(
-      series[0]!.runs.map((dynamic, i) => {
-        const { runs } = series[other]!;
-        return last(runs[i % runs.length]!) / last(dynamic);
-      }),
-    );
+  const divide = (more: Schedule, fewer: Schedule) => {
+    const runs = readCurves(more);
+    return medianRange(readCurves(fewer).map((run, i) => last(runs[i % runs.length]!) / last(run)));
+  };
   const readSeconds = (schedule: Schedule, seed: number) =>
     findTrainResult(results.of(timedRun(settings, seed, schedule))).seconds.train;
   const slower = settings.quick
@@ -145,7 +146,14 @@ function compare(settings: ReportSettings, results: Results) {
     : medianRange(
         settings.seeds.map((seed) => readSeconds('random', seed) / readSeconds('dynamic', seed)),
       );
-  return { series, fixed: times(1), random: times(2), slower };
+  return {
+    series,
+    fixed: divide('static', 'dynamic'),
+    fixedOverReset: divide('static', 'reset'),
+    random: divide('random', 'dynamic'),
+    reset: divide('random', 'reset'),
+    slower,
+  };
 }
 
 /** The caption text that compares the ways to keep many simultaneous updates from diverging. */
@@ -157,7 +165,7 @@ function describeLargePhases({
   const medianUpdates = ({ curves }: LargePhaseResult) => medianRange(curves.map(last)).middle;
   const worst = `, to ${powerText(bold.worst / 100)} times the initial objective`;
   return (
-    `Undamped (${undamped}), ${largePhase} parallel updates diverge without the filter (${noFilter.join(' ')}) in ` +
+    `With those priorities and undamped (${undamped}), ${largePhase} parallel updates diverge without the filter (${noFilter.join(' ')}) in ` +
     `${bold.diverged} of ${bold.curves.length} runs${bold.diverged > 0 ? worst : ''}; with it in ${safe.diverged}. ` +
     `Damping alone, the default, diverges in ${damped.diverged}, and needs ` +
     `${(medianUpdates(damped) / medianUpdates(safe)).toFixed(1)} times the updates of the filter.`
@@ -165,7 +173,7 @@ function describeLargePhases({
 }
 
 function draw(settings: ReportSettings, results: Results): Drawing {
-  const { series, fixed, random, slower } = compare(settings, results);
+  const { series, fixed, fixedOverReset, random, reset, slower } = compare(settings, results);
   const [safe, bold, damped] = (['filtered', 'unfiltered', 'damped'] as const).map((variant) =>
     collectLargePhase(settings, results, variant),
   ) as [LargePhaseResult, LargePhaseResult, LargePhaseResult];
@@ -194,10 +202,15 @@ function draw(settings: ReportSettings, results: Results): Drawing {
       (slower
         ? `In real time a random one takes ${formatMedianRange(slower, text)} times as long. `
         : '') +
+      `All have the filter. If the priorities are also reset from the full gradient of each gap check, as by default, ` +
+      `a random schedule needs ${formatMedianRange(reset, text)} times the updates: that further gain is not the paper's. ` +
       `A duality gap check reads all ${variables.toLocaleString('en-US')} words, and is counted as an update of each. ` +
       describeLargePhases({ safe, bold, damped }),
     holds:
-      Math.min(fixed.low, random.low) >= minUpdateRatio && safe.diverged === 0 && bold.diverged > 0,
+      Math.min(random.low, reset.low, fixedOverReset.low) >= minUpdateRatio &&
+      fixed.low > 1 &&
+      safe.diverged === 0 &&
+      bold.diverged > 0,
     charts: [
       lineChart({
         id: 'schedules',
@@ -214,8 +227,8 @@ function draw(settings: ReportSettings, results: Results): Drawing {
         title: `${largePhase} at once`,
         ...axesFor(safe.curves, 10_000),
         series: [
-          { name: 'dynamic', style: 2, runs: safe.curves, diverged: safe.diverged > 0 },
-          { ...unfiltered, runs: bold.curves, diverged: bold.diverged > 0 },
+          { name: 'with the filter', style: 2, runs: safe.curves, diverged: safe.diverged > 0 },
+          { name: 'without the filter', style: 4, runs: bold.curves, diverged: bold.diverged > 0 },
         ],
         level,
       }),
@@ -228,16 +241,17 @@ export function updatesBySchedule(settings: ReportSettings): Figure {
   return {
     id: 'schedules',
     rule:
-      `other schedules need at least ${minUpdateRatio} times the updates with every seed, and undamped updates ` +
+      `with every seed, a random schedule needs at least ${minUpdateRatio} times the updates of either dynamic one, a static one ` +
+      `more than the dynamic one and ${minUpdateRatio} times those with full gradients, and undamped updates ` +
       'diverge only without the filter',
     measure: 'counts',
     claim:
       'Prioritizing variables that still change saves updates; correlated variables must not be updated in parallel.',
     method:
       'Lasso on 6,720 speech excerpts, predicting the year from the words. Each variable is updated independently.',
-    varied: `--schedule static and random; --phase-size ${largePhase}; seeds ${seedsText(few.seeds)}`,
+    varied: `--schedule static and random; --priority; --phase-size ${largePhase}; seeds ${seedsText(few.seeds)}`,
     runs: [
-      ...schedules.flatMap(({ name }) =>
+      ...scheduleNames.flatMap((name) =>
         listSeeds(few, name).map((seed) => scheduled(few, seed, name)),
       ),
       ...few.seeds.flatMap((seed) =>
