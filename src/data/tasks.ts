@@ -64,6 +64,7 @@ export type LoaderTask =
   | KnownTask
   | IdsTask
   | SplitTask
+  | TextCountsTask
   | RankTask
   | StepsTask
   | PairsTask
@@ -96,6 +97,7 @@ type Results = {
   readonly known: number;
   readonly ids: { readonly table: number; readonly entries: number };
   readonly split: readonly ValueList[];
+  readonly texts: TextCounts;
   readonly rank: { readonly distinct: number; readonly top: ValueList };
   /** Return values of the steps; 0 for a step that returns nothing. */
   readonly steps: readonly number[];
@@ -374,12 +376,15 @@ export function splitLabelTexts({ texts, positions }: BlockLabels): string[] {
   return positions.length === 0 ? [] : texts.split('\n');
 }
 
+/** Distinct texts, one per line. `columnCounts` has each text's column, and its count in that column. */
+export type TextCounts = { readonly texts: string; readonly columnCounts: Int32Array };
+
+/** Adds up the counts of the parts. */
+export type TextCountsTask = { readonly kind: 'texts'; readonly parts: readonly TextCounts[] };
+
 /** Column statistics of one chunk (table/column-stats.ts), and its distinct texts. */
-export type ChunkProfile = {
+export type ChunkProfile = TextCounts & {
   readonly facts: Uint8Array;
-  /** Distinct texts, one per line. `columnCounts` has each text's column, and its count in that column. */
-  readonly texts: string;
-  readonly columnCounts: Int32Array;
   /** For each column, its first non-numeric text, with the line relative to the task's first line. */
   readonly firstNonNumeric: Map<number, { readonly line: number; readonly text: string }>;
 };

@@ -34,6 +34,7 @@ import { mergePairs, mergeUserRange } from '../merge-pairs.ts';
 import { routeRatings, updateRatings } from '#node/data/parse/route-ratings';
 import { readTypedRatings } from '#readers/data/parse/typed-ratings';
 import { rankCounts, splitCounts } from './value-counts.ts';
+import { addTextCounts } from './text-counts.ts';
 import { runSteps } from './steps.ts';
 import { blankSkippedLines } from './skip-rules.ts';
 import { segmentLines } from './segment-words.ts';
@@ -160,6 +161,7 @@ const handlers: { readonly [Task in LoaderTask as Task['kind']]: TaskHandler<Tas
   rows: partitionRows,
   ids: insertIds,
   split: splitCounts,
+  texts: (_, task) => addTextCounts(task),
   rank: rankCounts,
   lexicon: createWordTable,
   known: createKnownTable,

@@ -2,6 +2,8 @@
 // Merging the records of consecutive ranges gives the statistics of the whole table.
 import { assert } from '../../base/assert.ts';
 import type { ParsedFiles } from '../load/files.ts';
+import { forEachText } from '../parse/text-counts.ts';
+import type { TextCounts } from '../tasks.ts';
 import type { CsvShape } from '../probe/shapes.ts';
 import { incrementCount, sumBy } from '../../base/lists.ts';
 import { DAY_FIRST, MONTH_FIRST } from '../../engine/memory/bindings/parse/dates.ts';
@@ -354,6 +356,7 @@ export async function mergeColumnStats(
   shape: CsvShape,
   { pieces, rows }: ParsedFiles,
   hosts: Hosts,
+  addTexts: (parts: readonly TextCounts[]) => Promise<readonly TextCounts[]>,
 ): Promise<ColumnStats[]> {
   const { gather, reduce } = hosts;
   const odds = new Map<number, ColumnStats['odd']>();
@@ -375,14 +378,12 @@ export async function mergeColumnStats(
     assert(bytes !== undefined, 'a table with rows has a profile');
     return decodeColumnStats({ ...named[at]!, rows, odd }, viewStatsRecords(bytes));
   });
-  for (const { texts, columnCounts } of profiles) {
-    if (columnCounts.length === 0) continue;
+  for (const part of await addTexts(profiles)) {
     await yieldIfDue();
-    for (const [i, text] of texts.split('\n').entries()) {
-      const [column, count] = [columns[columnCounts[2 * i] ?? 0], columnCounts[2 * i + 1]];
-      if (count === 0) column?.samples.push(text);
-      else if (column !== undefined) incrementCount(column.texts, text, count);
-    }
+    forEachText(part, (text, at, count) => {
+      if (count === 0) columns[at]?.samples.push(text);
+      else if (columns[at] !== undefined) incrementCount(columns[at].texts, text, count);
+    });
   }
   await agreeOnSamples(
     columns.filter(({ many }) => many),

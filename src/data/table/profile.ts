@@ -12,6 +12,8 @@ import { mergeColumnStats, type ColumnStats } from './column-stats.ts';
 import { listCodeSpellings, listMissingEntries, collectKnownTexts } from './codes.ts';
 import { findColumn, hasColumn, listNamedColumns } from './find-columns.ts';
 import { dropRepeatedHeaders } from '../tidy/repeated-headers.ts';
+import { splitRange } from '../../base/ranges.ts';
+import type { TextCounts } from '../tasks.ts';
 import { limits } from '../../base/limits.ts';
 import { upTo } from '../../base/lists.ts';
 
@@ -95,15 +97,35 @@ function limitTexts(column: ColumnStats, distinct: number): ColumnStats {
   return { ...column, texts, many: true, ...(!column.many && { distinct }) };
 }
 
+/** Lets each thread add up the texts of some chunks. It takes three for that to save the main thread more than it costs. */
+async function addTextsOnThreads({ pool, askEach }: Session, chunks: readonly TextCounts[]) {
+  const parts = chunks
+    .filter(({ columnCounts }) => columnCounts.length > 0)
+    .map(({ texts, columnCounts }) => ({ texts, columnCounts }));
+  const count = Math.min(pool.threads, Math.floor(parts.length / 3));
+  if (count < 2) return parts;
+  return askEach(
+    upTo(count).map((task) => {
+      const { first, last } = splitRange(parts.length, count, task);
+      return { kind: 'texts' as const, parts: parts.slice(first, last) };
+    }),
+  );
+}
+
 async function computeProfile(session: Session, probes: Probes, options: ProfileOptions) {
   const plans = await planProfile(session, probes, options);
   const parsed = await parseFiles(session, plans, 'shared');
   requireRows(parsed.rows, probes[0].path);
-  const columns = await mergeColumnStats(asCsvShape(probes[0]), parsed, {
-    rank: isSharded(session) ? session.world.rank : 0,
-    gather: (own) => gatherShards(session, own),
-    reduce: (items, merge) => reduceShards(session, items, merge),
-  });
+  const columns = await mergeColumnStats(
+    asCsvShape(probes[0]),
+    parsed,
+    {
+      rank: isSharded(session) ? session.world.rank : 0,
+      gather: (own) => gatherShards(session, own),
+      reduce: (items, merge) => reduceShards(session, items, merge),
+    },
+    (parts) => addTextsOnThreads(session, parts),
+  );
   const { unlimited, asTexts } = options;
   const maxKeys = columns.map(({ at }) => {
     if (at === asCsvShape(probes[0]).groupField && !asTexts.includes(at)) return KEPT_TEXTS;
