@@ -1,6 +1,7 @@
 // The order in which the splitter deals out independent rows: by the text of their class, then by a random key, then by
 // their number. Several hosts find it by a sample sort, in which each sends and receives 12 bytes for each of its rows. Pure.
 import { concatArrays } from '../../base/concat.ts';
+import { listIndices } from '../../base/lists.ts';
 import { createPrng, skipDraws } from '../../base/prng.ts';
 import type { Range } from '../../base/ranges.ts';
 import { forEachRange, type Steps } from '../../base/steps.ts';
@@ -17,30 +18,68 @@ export function drawKeys(seed: number, { first, last }: Range): Uint32Array {
   return keys;
 }
 
-/**
- * Sorts the rows by their random 32-bit keys; ties keep their order. The leading bits spread them over at least half as
- * many buckets as rows, so an insertion sort has little left to do.
- */
-function* sortByKey(keys: Uint32Array): Steps<Int32Array> {
-  const { length } = keys;
-  const shift = Math.clz32(length >> 1 || 1);
-  const [starts, order] = [new Int32Array(2 ** (32 - shift) + 1), new Int32Array(length)];
-  yield* forEachRange(length, 2, (first, last) => {
-    for (let row = first; row < last; row++) starts[(keys[row]! >>> shift) + 1]! += 1;
+/** Keys, and the rows that they belong to. */
+type KeyList = { readonly keys: Uint32Array; readonly rows: Int32Array };
+
+/** Orders a range of `from` into that of `to`, by `bits` bits of the keys after the first `skipped`. Returns where each bucket ends. */
+function* spreadKeys(
+  [from, to]: readonly [KeyList, KeyList],
+  { first, last }: Range,
+  { skipped, bits }: Readonly<Record<'skipped' | 'bits', number>>,
+): Steps<Int32Array> {
+  const [{ keys, rows }, shift, ends] = [from, 32 - bits, new Int32Array(2 ** bits + 1)];
+  yield* forEachRange(last - first, 1, (low, high) => {
+    for (let i = first + low; i < first + high; i++)
+      ends[((keys[i]! << skipped) >>> shift) + 1]! += 1;
   });
-  for (let bucket = 1; bucket < starts.length; bucket++) starts[bucket]! += starts[bucket - 1]!;
-  yield* forEachRange(length, 2, (first, last) => {
-    for (let row = first; row < last; row++) order[starts[keys[row]! >>> shift]!++] = row;
-  });
-  yield* forEachRange(length, 4, (first, last) => {
-    for (let i = first; i < last; i++) {
-      const row = order[i]!;
-      let to = i;
-      for (; to > 0 && keys[order[to - 1]!]! > keys[row]!; to--) order[to] = order[to - 1]!;
-      order[to] = row;
+  ends[0] = first;
+  for (let bucket = 1; bucket < ends.length; bucket++) ends[bucket]! += ends[bucket - 1]!;
+  yield* forEachRange(last - first, 2, (low, high) => {
+    for (let i = first + low; i < first + high; i++) {
+      const at = ends[(keys[i]! << skipped) >>> shift]!++;
+      to.keys[at] = keys[i]!;
+      to.rows[at] = rows[i]!;
     }
   });
-  return order;
+  return ends.subarray(0, -1);
+}
+
+/**
+ * Sorts the rows by their random 32-bit keys; ties keep their order. Two rounds of leading bits, each of which stays within the
+ * cache, spread them over at least half as many buckets as rows, so an insertion sort has little left to do.
+ */
+function* sortByKey(given: Uint32Array): Steps<Int32Array> {
+  const { length } = given;
+  const [keys, rows] = [given.slice(), listIndices(length)];
+  const coarse = { keys: new Uint32Array(length), rows: new Int32Array(length) };
+  const allBits = 31 - Math.clz32(length | 4);
+  const bits = Math.max(1, allBits - 14);
+  let first = 0;
+  for (const last of yield* spreadKeys(
+    [{ keys, rows }, coarse],
+    { first, last: length },
+    { skipped: 0, bits },
+  )) {
+    yield* spreadKeys(
+      [coarse, { keys, rows }],
+      { first, last },
+      { skipped: bits, bits: allBits - bits },
+    );
+    first = last;
+  }
+  yield* forEachRange(length, 2, (low, high) => {
+    for (let i = low; i < high; i++) {
+      const [key, row] = [keys[i]!, rows[i]!];
+      let to = i;
+      for (; to > 0 && keys[to - 1]! > key; to--) {
+        keys[to] = keys[to - 1]!;
+        rows[to] = rows[to - 1]!;
+      }
+      keys[to] = key;
+      rows[to] = row;
+    }
+  });
+  return rows;
 }
 
 /** The position of each of these rows among them. `rows`: those of all hosts. */
