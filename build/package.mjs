@@ -1,9 +1,8 @@
 // Everything that the package has: kernels, bundles, type declarations and the generated parts of the manual.
-import { writeTraits } from './bundles/catalogue.mjs';
 import { writeDeclarations } from './bundles/declarations.mjs';
 import { bundlePackage } from './bundles/dist.mjs';
 import { bundleInputs } from './bundles/node.mjs';
-import { writePrograms } from './bundles/programs.mjs';
+import { writeModelTables } from './bundles/programs.mjs';
 import { hashInputs, listFiles, runStep } from './incremental.mjs';
 import { buildKernels } from './kernels/modules.mjs';
 
@@ -19,10 +18,7 @@ const writeManual = () =>
 
 export async function buildPackage() {
   await buildKernels();
-  await runStep('model-tables', hashInputs(bundleInputs), async () => {
-    await Promise.all([writeTraits(), writePrograms()]);
-    return ['src/models/traits/by-model.ts', 'src/models/programs.ts'];
-  });
+  await writeModelTables();
   await bundlePackage();
   await writeDeclarations();
   await writeManual();

@@ -61,6 +61,7 @@ if (!options.all) delete process.env.NODE_EXTRA_CA_CERTS;
 setup();
 setupTests();
 if (options.all) setupLongTests();
+const { writeModelTables } = await import('./bundles/programs.mjs');
 const { buildKernels } = await import('./kernels/modules.mjs');
 const { bundlePackage } = await import('./bundles/dist.mjs');
 const { writeDeclarations } = await import('./bundles/declarations.mjs');
@@ -112,6 +113,7 @@ async function build(tests) {
   await buildKernels({
     optimize: !isEditLoop || options.all || options.record || needs.optimizedKernels,
   });
+  await writeModelTables();
   if (needs.dist) await bundlePackage();
   if (needs.declarations || options.all) await writeDeclarations();
   if (options.record) probes = (await import('./tests/probes.mjs')).createProbes();

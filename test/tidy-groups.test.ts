@@ -59,7 +59,11 @@ const isCoveredBy = (entry: string, path: string) =>
 const crossing = imports.filter(
   ({ from, to }) => getGroup(from) !== getGroup(to) && getGroup(to) !== 'base',
 );
+const registered = imports
+  .filter(({ from }) => from === 'src/models/registry.ts')
+  .map(({ to }) => to);
 const isAllowed = ({ from, to }: (typeof imports)[number]) =>
+  (getGroup(from) === 'apps' && registered.includes(to)) ||
   interfaces.some(
     ({ users, entries }) =>
       users.includes(getGroup(from)) && entries.some((entry) => isCoveredBy(entry, to)),

@@ -39,6 +39,7 @@ export async function writeTraits() {
   const lines = [
     "// The traits of the models, by name. The build writes this file from the models' definitions.",
     "import type { Traits } from './traits.ts';\n",
+    '// oxfmt-ignore',
     'export const traits: Readonly<Record<string, Traits>> = {',
     ...entries,
     '};\n',

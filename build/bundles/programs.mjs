@@ -1,8 +1,9 @@
 // Writes src/models/programs.ts, by which threads find the built-in programs: all that the files of src/models export.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { listFiles, writeIfChanged } from '../incremental.mjs';
+import { hashInputs, listFiles, runStep, writeIfChanged } from '../incremental.mjs';
 import { root } from '../setup.mjs';
+import { writeTraits } from './catalogue.mjs';
 import { importSource } from './import-source.mjs';
 
 const folder = 'src/models/';
@@ -19,7 +20,7 @@ const exportModules = (paths) => ({
 
 const isProgram = (value) => typeof value?.name === 'string' && typeof value.push === 'function';
 
-export async function writePrograms() {
+async function writePrograms() {
   const target = join(root, folder, 'programs.ts');
   const paths = listFiles('src/models')
     .filter((path) => path.endsWith('.ts'))
@@ -44,3 +45,10 @@ export async function writePrograms() {
   ];
   writeIfChanged(target, lines.join('\n'));
 }
+
+/** Writes the source files that list the models' programs and traits. Every bundle needs them first. */
+export const writeModelTables = () =>
+  runStep('model-tables', hashInputs(['src/models', 'build/bundles']), async () => {
+    await Promise.all([writeTraits(), writePrograms()]);
+    return ['src/models/traits/by-model.ts', 'src/models/programs.ts'];
+  });

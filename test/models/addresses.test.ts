@@ -52,8 +52,8 @@ const data = {
 };
 type Run = readonly [model: string, data: keyof typeof data, options?: ScalarOptions];
 
-/** Each model once, and those again that have another solver or keep their data in another way. */
-const runs: readonly Run[] = [
+/** Models that need options, have several solvers, or keep their data in several ways. */
+const listed: readonly Run[] = [
   ['boosting', 'classes', { 'n-estimators': 6 }],
   ['boosting', 'numbers', { 'n-estimators': 6 }],
   ['cnn', 'sparse', { layers: 'conv 2, mean', 'batch-size': 30 }],
@@ -70,7 +70,6 @@ const runs: readonly Run[] = [
   ['umap', 'classes', { 'n-components': 3 }],
   ['dml', 'classes', { 'n-components': 1, pairs: 200 }],
   ['dnn', 'classes', { 'hidden-layer-sizes': '4', 'batch-size': 30 }],
-  ['elastic-net', 'numbers'],
   ['isolation-forest', 'classes', { 'n-estimators': 6, contamination: 0.1 }],
   ['kmeans', 'classes', { 'n-clusters': 3 }],
   ['lasso', 'numbers', { cv: 3, path: 5 }],
@@ -84,16 +83,19 @@ const runs: readonly Run[] = [
   ['mf', 'ratings', { 'n-components': 4, solver: 'als', implicit: true }],
   ['mlr', 'classes'],
   ['mlr', 'sparse', { solver: 'sgd' }],
-  ['neighbours', 'classes'],
   ['nmf', 'classes', { 'n-components': 2 }],
   ['pca', 'numbers', { 'n-components': 1 }],
   ['random-forest', 'classes', { 'n-estimators': 6 }],
   ['random-forest', 'numbers', { 'n-estimators': 6 }],
   ['sparse-coding', 'classes', { 'n-components': 3 }],
-  ['svm', 'classes'],
-  ['svr', 'numbers'],
   ['fm', 'numbers'],
 ];
+const others = models
+  .filter(({ name }) => !listed.some(([model]) => model === name))
+  .map(({ name, input: kind, labels }): Run => [
+    name,
+    kind === 'samples' ? (labels === 'number' ? 'numbers' : 'classes') : kind,
+  ]);
 
 const input = {
   format: undefined,
@@ -174,12 +176,7 @@ async function lifeOn(
   return { modelHash, objective, metrics, scored, said };
 }
 
-test('addresses: every model has a test case', () => {
-  const left = models.filter(({ name }) => !runs.some(([model]) => model === name));
-  assert.equal(left, []);
-});
-
-for (const run of some(runs, 16)) {
+for (const run of some([...listed, ...others], 16)) {
   const [model, , options = {}] = run;
   const name = [model, ...Object.values(options)].join(' ');
 

@@ -13,10 +13,8 @@ const onAnyHosts = [
   `logistic ${classes} --no-standardize`,
   `random-forest ${numbers} --n-estimators 3`,
   `boosting ${numbers} --n-estimators 3 --early-stopping=auto`,
-  `neighbours ${classes}`,
   `decision-tree ${classes} --max-leaf-nodes 9`,
   `extra-trees ${numbers} --n-estimators 3`,
-  `naive-bayes ${classes}`,
   `gaussian-mixture ${numbers} --n-components 2 --max-iter 3`,
   `truncated-svd ${wide} --max-iter 2`,
   `neighbour-search ${numbers}`,
@@ -46,15 +44,15 @@ const onAnyThreads = [
   `lasso ${numbers} --alpha 0.01`,
   `elastic-net ${numbers} --alpha 0.01`,
 ];
-const lines = [...onAnyHosts, ...onAnyThreads];
+const listed = [...onAnyHosts, ...onAnyThreads];
+const files = { samples: classes, ratings, corpus: texts };
+/** A model without a line has its defaults, and must give the same bits on any hosts. */
+const others = models
+  .filter(({ name }) => !listed.some((line) => line.startsWith(`${name} `)))
+  .map(({ name, input, labels }) => `${name} ${labels === 'number' ? numbers : files[input]}`);
 
-test('determinism: every model has a case', () => {
-  const names = lines.map((line) => line.split(' ')[0]);
-  for (const { name } of models) assert.ok(names.includes(name), name);
-});
-
-for (const line of lines) {
-  const clusters = onAnyHosts.includes(line) ? [[19], [1, 9, 9]] : [[19]];
+for (const line of [...listed, ...others]) {
+  const clusters = onAnyThreads.includes(line) ? [[19]] : [[19], [1, 9, 9]];
   test(`determinism: ${line.replace(/ \S+/, '')} is bit-identical on 1 and 19 workers`, async () => {
     const job = parseTrainJob(`${line} --consistency bsp`);
     const train = async (threads: readonly number[]) =>

@@ -48,6 +48,11 @@ export async function readModelOptionDocs() {
     const rule = listFixedOptions(model.name).get(name);
     if ((option ?? target ?? rule) === undefined) return undefined;
     const texts = findTexts(name, [model.name, typeName]);
+    if ((option ?? target) && (rule ?? texts.ignored) && !option?.help.startsWith('no effect')) {
+      throw new Error(
+        `${name} is an option of ${model.name}, but published as ignored: remove it from src/apps/api/options/fixed-options.ts and build/docs/options/texts.mjs`,
+      );
+    }
     if (option !== undefined) return describeOption(option, listSiblings(model), texts);
     return target
       ? (texts.help ?? describeAlias(target, name))
@@ -61,6 +66,8 @@ export async function readModelOptionDocs() {
     const texts = findTexts(name, [model.name, typeName]);
     if (name !== 'maxIter' && name !== 'tol')
       return texts.help && describeOption(option, listSiblings(model), texts);
+    if (name === 'tol' && model.tol && texts.ignored)
+      throw new Error(`${model.name} has a tol, but build/docs/options/texts.mjs calls it ignored`);
     const [own, usual] = specializeRunOption(option, model);
     return describeOption(own, listSiblings(model), texts.help ? texts : { ...usual, ...texts });
   }

@@ -9,6 +9,7 @@ import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
 import { isEnsemble, type EnsembleFacts } from '../../models/ensemble/stored.ts';
 import type { ModelCard } from '../../models/store/card.ts';
 import { traits } from '../../models/traits/by-model.ts';
+import { isInFamily } from '../../models/traits/families.ts';
 
 type Card = Pick<ModelCard, 'model' | 'facts'> & Partial<Pick<ModelCard, 'training'>>;
 
@@ -95,7 +96,7 @@ export function renderModelPage(saved: Card, weights: Uint8Array, title?: string
   // The rest of the card is left out, because it contains local paths.
   const card = { model, facts };
   const schema = readSchema(card)!;
-  const label = schema.label?.name || (model === 'kmeans' ? 'cluster' : 'prediction');
+  const label = schema.label?.name || (isInFamily(card, 'centers') ? 'cluster' : 'prediction');
   const columns = listRequiredColumns(schema);
   const heading = title ?? `Predict ${label}`;
   return renderHtmlPage({

@@ -165,9 +165,10 @@ export const scoreModelOpener =
       };
     }
     const map = tensors.floats('calibration');
-    const why = saved.model === 'svm' ? explainUncalibrated(saved.facts) : undefined;
+    const why = explainUncalibrated(saved);
     const predictProba = (row: RowInput, options?: unknown) => {
-      if (why !== undefined) throw new SystemError('ERR_CONFIG', msg`svm predicts labels: ${why}`);
+      if (why !== undefined)
+        throw new SystemError('ERR_CONFIG', msg`${saved.model} predicts labels: ${why}`);
       const scores = scoreRow(row, options);
       return softmax(map.length > 0 ? calibrateScores(scores, map) : scores);
     };

@@ -7,13 +7,17 @@ import {
   createTreeScorer,
   readTreeValues,
 } from '../trees/one-row.ts';
-import { treeEnsembles } from '../trees/stored.ts';
 import type { ModelOpeners } from './row-model.ts';
 import { createEncoder, readMargins, scoreModelOpener } from './samples.ts';
 import { getLabelOffset } from '../core/prepare/label-offset.ts';
 import { createTensorLookup } from '../store/tensors.ts';
+import { listModels, treeFamilies } from '../traits/families.ts';
 
-const linear = scoreModelOpener(createLinearScorer, createLinearIntervalPredictor);
+const linear = scoreModelOpener(
+  (facts: Parameters<typeof createKernelScorer>[0], tensors) =>
+    ('gamma' in facts ? createKernelScorer : createLinearScorer)(facts, tensors),
+  createLinearIntervalPredictor,
+);
 
 const openTrees = scoreModelOpener(
   (facts: Parameters<typeof createTreeScorer>[0], tensors) =>
@@ -37,14 +41,7 @@ const trees: ModelOpeners[string] = (saved) => {
   };
 };
 
-export const tableModels: ModelOpeners = {
-  logistic: linear,
-  mlr: linear,
-  svm: scoreModelOpener((facts: Parameters<typeof createKernelScorer>[0], tensors) =>
-    ('gamma' in facts ? createKernelScorer : createLinearScorer)(facts, tensors),
-  ),
-  lasso: linear,
-  'elastic-net': linear,
-  svr: linear,
-  ...Object.fromEntries(treeEnsembles.map((name) => [name, trees])),
-};
+export const tableModels: ModelOpeners = Object.fromEntries([
+  ...listModels('linear').map((name) => [name, linear] as const),
+  ...listModels(...treeFamilies).map((name) => [name, trees] as const),
+]);

@@ -232,7 +232,7 @@ async function train(session: Session, request: Request): Promise<FitResult<Baye
 export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
   name: 'naive-bayes',
   summary: 'Gaussian, multinomial or Bernoulli naive Bayes',
-  traits: { duration: 'short', isBlackBox: true },
+  traits: { family: 'bayes', duration: 'short', isBlackBox: true },
   otherNames: ['bayes'],
   formula: [
     '−(1/W) Σ_i w_i (ln P(y_i) + Σ_j ln P(x_ij | y_i))',

@@ -294,7 +294,7 @@ async function trainClusters(
 export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
   name: 'kmeans',
   summary: 'k-means clustering',
-  traits: { duration: 'short' },
+  traits: { family: 'centers', duration: 'short' },
   nextSteps: [
     ['explain', '', 'cluster centers'],
     ['predict', 'FILE', 'assign new rows to clusters'],

@@ -12,6 +12,7 @@ import {
   type EnsembleFacts,
   type ModelWith,
 } from './stored.ts';
+import { isInFamily } from '../traits/families.ts';
 
 /** Held-out rows of positive weight. `hits`: 1 for a row of the class, else 0. */
 type ScoredRows = Readonly<Record<'scores' | 'hits' | 'weights', ArrayLike<number>>>;
@@ -142,15 +143,14 @@ export function* fitCurves(
   return curves;
 }
 
-/** The scores of these models have an arbitrary level in each row, so one class's score says little by itself. */
-const unanchoredModels = ['naive-bayes', 'dnn', 'cnn'];
-
 /** The output that is calibrated: the decision function, or else the probabilities. Undefined if there is neither. */
 export function chooseCalibratedOutput(
   saved: Omit<ModelWith<never>, 'tensors'>,
 ): Calibration['output'] | undefined {
   const { combiner, members } = saved.facts as EnsembleFacts;
   if (isEnsemble(saved) && combiner === 'final') return chooseCalibratedOutput(members.at(-1)!);
-  if (hasOutput(saved, 'scores') && !unanchoredModels.includes(saved.model)) return 'scores';
+  // The scores of these models have an arbitrary level in each row, so one class's score says little by itself.
+  const isUnanchored = isInFamily(saved, 'bayes', 'network');
+  if (hasOutput(saved, 'scores') && !isUnanchored) return 'scores';
   return hasOutput(saved, 'probabilities') ? 'probabilities' : undefined;
 }

@@ -12,10 +12,10 @@ import { listOffsets } from '../../data/offsets/saved.ts';
 import { findWeightColumn } from '../../data/preprocessing.ts';
 import type { FeatureColumn, WordsColumn } from '../../engine/dataset/schema.ts';
 import type { SampleFacts } from '../core/model/facts.ts';
-import { treeEnsembles } from '../trees/stored.ts';
 import { plainMembers } from './plain-members.ts';
 import { identifyFeature, listInputColumns } from './shared-features.ts';
 import { isEnsemble, type StoredMember } from './stored.ts';
+import { isInFamily, treeFamilies } from '../traits/families.ts';
 
 /** The nonzero values of a row. NaN is one. */
 export type Entries = Readonly<Record<'indices' | 'values', ArrayLike<number>>>;
@@ -151,7 +151,8 @@ function writeTfIdf({ to, rarity }: WordsColumn, entries: number[], write: Colum
 /** The shared columns allow NaN, which other members would turn into a prediction of NaN. */
 function refuseMissing(member: StoredMember, write: ColumnWriter): ColumnWriter {
   const { model, name } = member;
-  if (isEnsemble(member) || model in plainMembers || treeEnsembles.includes(model)) return write;
+  if (isEnsemble(member) || model in plainMembers || isInFamily(member, ...treeFamilies))
+    return write;
   return (column, value) => {
     if (value !== value)
       throw configError(`column ${column} must be a finite number for the member ${name}`, value);

@@ -30,6 +30,7 @@ import {
   type OutputKind,
   type StoredMember,
 } from './stored.ts';
+import { isInFamily } from '../traits/families.ts';
 
 /** `findModel`: that of the registry, which imports this file. */
 export type EnsembleContext = {
@@ -60,7 +61,7 @@ function mapRows<T>({ host, signal }: Session, data: Samples, compute: (row: Sam
 /** The decision function, with a score for each class. */
 async function computeScores(session: Session, trained: TrainedModel<SampleFacts>, data: Samples) {
   const complete = (scores: number[]) => (scores.length === 1 ? [0, ...scores] : scores);
-  if (trained.model === 'dnn' || trained.model === 'cnn')
+  if (isInFamily(trained, 'network'))
     return (await computeNetMargins(session, trained, data)).map(complete);
   const tensors = trained.tensors.map((tensor) => ({
     name: tensor.name,

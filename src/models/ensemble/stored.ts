@@ -10,6 +10,7 @@
 // A member may be an ensemble. A pipeline is one: its transformer is the input of its final model.
 import type { AnyFacts, SampleFacts } from '../core/model/facts.ts';
 import { explainUncalibrated } from '../linear/svm/calibrated.ts';
+import { isInFamily } from '../traits/families.ts';
 
 /**
  * `prediction`: the number, or the index of the class. `probabilities`, `log-odds` and `scores` (the decision function)
@@ -98,22 +99,19 @@ export function splitMembers<T extends { readonly name: string }>({
 export const listMemberClasses = ({ classes, facts }: StoredMember): readonly string[] =>
   classes ?? facts.classes;
 
-/** The classifiers that have a decision function. */
-const scoringModels = ['logistic', 'mlr', 'svm', 'boosting', 'fm', 'naive-bayes', 'dnn', 'cnn'];
-
 /** True if a classifier has this output. */
 export function hasOutput(
   saved: Omit<ModelWith<never>, 'tensors'>,
   output: Calibration['output'],
 ): boolean {
-  const { model, facts } = saved;
   if (isEnsemble(saved)) {
-    const { combiner, members } = facts as EnsembleFacts;
+    const { combiner, members } = saved.facts as EnsembleFacts;
     if (combiner === 'final') return hasOutput(members.at(-1)!, output);
     return combiner !== 'vote' && output === 'probabilities';
   }
-  if (output === 'scores') return scoringModels.includes(model);
-  return model !== 'svm' || explainUncalibrated(facts) === undefined;
+  if (output === 'scores')
+    return isInFamily(saved, 'linear', 'boosting', 'factorization', 'bayes', 'network');
+  return explainUncalibrated(saved) === undefined;
 }
 
 /** Why an ensemble of classifiers has no probabilities; undefined if it has them. */

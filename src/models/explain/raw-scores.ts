@@ -11,6 +11,7 @@ import { createBayesScorer } from '../bayes/one-row.ts';
 import { createFmScorer } from '../factors/fm/one-row.ts';
 import { calibrateScores } from '../linear/svm/calibrated.ts';
 import { computeOutputs } from '../nets/predict.ts';
+import { isInFamily } from '../traits/families.ts';
 
 type SavedModel = Pick<TrainedModel<ColumnFacts>, 'model' | 'facts'> & {
   readonly tensors: readonly (Pick<NamedTensor, 'name' | 'values'> & {
@@ -34,25 +35,24 @@ function createSparseScorer(features: number, { floats }: Tensors): RowScorer {
 }
 
 /** Scores before the softmax: one per class, or only the second of two classes. Undefined for networks, and for models that vote. */
-export function createMarginScorer({ model, facts, tensors }: SavedModel): RowScorer | undefined {
+export function createMarginScorer(saved: SavedModel): RowScorer | undefined {
+  const { facts, tensors } = saved;
   const lookup = createTensorLookup(tensors);
   // Loaded rows are already scaled.
   const unscaled = { ...facts, scale: 1 } as never;
-  if (model === 'fm') {
+  if (isInFamily(saved, 'factorization')) {
     const { readRow } = tensors.find(({ name }) => name === 'embeddings')!;
     return createFmScorer(unscaled, lookup, readRow);
   }
-  if (model === 'naive-bayes') {
+  if (isInFamily(saved, 'bayes')) {
     const score = createBayesScorer(unscaled, lookup);
     return ({ x, indices }) => score(x, indices);
   }
-  const scoreDense =
-    model === 'boosting'
-      ? createTreeScorer(unscaled, readTreeValues(unscaled, lookup))
-      : facts.kernel === 'rbf' && createKernelScorer(unscaled, lookup);
+  const scoreDense = isInFamily(saved, 'boosting')
+    ? createTreeScorer(unscaled, readTreeValues(unscaled, lookup))
+    : facts.kernel === 'rbf' && createKernelScorer(unscaled, lookup);
   if (scoreDense) return ({ x }, baseMargins) => scoreDense(x, baseMargins);
-  if (!['logistic', 'mlr', 'svm'].includes(model)) return undefined;
-  return createSparseScorer(facts.features, lookup);
+  return isInFamily(saved, 'linear') ? createSparseScorer(facts.features, lookup) : undefined;
 }
 
 /** The same scores of a network, for all rows. They come from its kernels, since custom layers have no other code. */

@@ -10,10 +10,10 @@ import { countOffsetDigits, getLabelOffset } from '../core/prepare/label-offset.
 import type { TrainedModel } from '../core/model.ts';
 import { requireSingleTarget } from '../core/save/targets.ts';
 import { toStreamedTensor, writeSafetensors } from '../store/safetensors.ts';
-import { treeEnsembles } from '../trees/stored.ts';
 import { listMissingCodes, measureSpacing, throwRoundedColumn } from './inputs.ts';
 import { viewTensors, type ConversionTask } from './tasks.ts';
 import { throwIfAborted } from '../../base/abort.ts';
+import { isInFamily, listModels, treeFamilies } from '../traits/families.ts';
 
 export type Conversion = {
   /** The paths of the source and of the result. */
@@ -41,9 +41,6 @@ type Format = {
   encode(trained: TrainedModel, context: Encoding): Promise<FileWriter>;
 };
 
-const linearModels = ['logistic', 'mlr', 'svm', 'lasso', 'elastic-net', 'svr'];
-const networks = ['dnn', 'cnn'];
-
 /** Float32 has seven digits. With more of them spent on the offset, it resolves less than 1% of the labels' spread. */
 const offsetDigitsMax = 5;
 
@@ -69,11 +66,11 @@ function requireBareScore(format: string, { facts }: TrainedModel): void {
 
 const onnx: Format = {
   name: 'ONNX',
-  models: [...linearModels, ...treeEnsembles, 'kmeans', ...networks],
+  models: listModels('linear', ...treeFamilies, 'centers', 'network'),
   async encode(trained, { runTask }) {
     return createFileWriter(
       await runTask({
-        format: networks.includes(trained.model) ? 'ONNX network' : 'ONNX',
+        format: isInFamily(trained, 'network') ? 'ONNX network' : 'ONNX',
         trained,
       }),
     );
@@ -82,7 +79,7 @@ const onnx: Format = {
 
 const xgboost: Format = {
   name: 'XGBoost',
-  models: treeEnsembles,
+  models: listModels(...treeFamilies),
   async encode(trained, { runTask }) {
     requireBareScore('XGBoost', trained);
     return createFileWriter(await runTask({ format: 'XGBoost', trained }));
@@ -91,7 +88,7 @@ const xgboost: Format = {
 
 const pytorch: Format = {
   name: 'PyTorch',
-  models: networks,
+  models: listModels('network'),
   async encode(trained, { arena }) {
     const [{ facts }, { floats }] = [trained, viewTensors(arena, trained)];
     requireBareScore('PyTorch', trained);

@@ -91,7 +91,13 @@ function resolveDnn(
 export const dnn = defineModel<'samples', typeof dnnOptions, NetFacts>({
   name: 'dnn',
   summary: 'multilayer perceptron or autoencoder',
-  traits: { stepUnit: 'epoch', duration: 'long', isDense: true, isBlackBox: true },
+  traits: {
+    family: 'network',
+    stepUnit: 'epoch',
+    duration: 'long',
+    isDense: true,
+    isBlackBox: true,
+  },
   otherNames: ['mlp'],
   classPrefix: 'MLP',
   formula,

@@ -1,6 +1,25 @@
 // Facts about a model that code without the catalogue needs, such as pages. The build copies them to by-model.ts.
 
+/**
+ * The form of a saved model's tensors. It selects the code for `decisionFunction`, exports, and the members of fitted models.
+ * `linear`: the tensors `weights` and `intercept`. `centers`: a row belongs to its nearest center.
+ */
+export type Family =
+  | 'linear'
+  | 'tree'
+  | 'forest'
+  | 'boosting'
+  | 'network'
+  | 'centers'
+  | 'factorization'
+  | 'bayes';
+
 export type Traits = {
+  readonly family?: Family;
+  /** It has probabilities only if it was trained with `--calibration-folds`. */
+  readonly needsCalibration?: true;
+  /** Its loss grows linearly with the error, so its best constant is the median. */
+  readonly isRobust?: true;
   /** What one of its `--max-iter` is called. Default: iteration. */
   readonly stepUnit?: 'round' | 'tree' | 'epoch';
   /** `short`: it needs few passes over the rows. `long`: it may compute for minutes on a small file. */

@@ -39,9 +39,6 @@ export type TreesMetadata = {
   readonly top?: number;
 };
 
-/** The models whose trees predict a column. */
-export const treeEnsembles = ['decision-tree', 'random-forest', 'extra-trees', 'boosting'];
-
 export const nodeFlags = {
   missingLeft: walk.MISSING_LEFT,
   category: walk.CATEGORY,

@@ -98,28 +98,19 @@ const mae = /^MAE [\d.]+ ± [\d.]+ \(baseline [\d.]+\)$/;
 const churn = 'customers.csv --label churned';
 const prices = 'diamonds.csv --label price';
 
-/** By model: its arguments, and the last line of its report. */
+/** The arguments and the last line of the report, for all but classifiers and regressors with their defaults. */
 const trainings: Readonly<Record<string, readonly [string, RegExp]>> = {
   auto: [`${churn} --budget 2s`, accuracy],
-  logistic: [churn, accuracy],
   mlr: ['digits.csv', accuracy],
-  lasso: [prices, mae],
-  'elastic-net': [prices, mae],
   'random-forest': [`${churn} --n-estimators 10`, accuracy],
-  boosting: [churn, accuracy],
-  svm: [churn, accuracy],
-  svr: [prices, mae],
   fm: [prices, mae],
-  neighbours: [churn, accuracy],
   dnn: [`${churn} --max-iter 3`, accuracy],
   cnn: ['digits.csv --max-iter 2', accuracy],
   kmeans: ['digits.csv', /far from the overall mean/],
   'isolation-forest': ['customers.csv', /anomaly rate/],
   pca: ['diamonds.csv', /explained/],
   'truncated-svd': ['digits.csv', /explained/],
-  'decision-tree': [churn, accuracy],
   'extra-trees': [`${churn} --n-estimators 10`, accuracy],
-  'naive-bayes': [churn, accuracy],
   'gaussian-mixture': [
     'digits.csv --n-components 3 --covariance-type diag',
     /far from the overall mean/,
@@ -136,10 +127,11 @@ const trainings: Readonly<Record<string, readonly [string, RegExp]>> = {
   medlda: ['sotu.tsv --label party --max-iter 2', accuracy],
 };
 
-for (const { name } of trainable) {
+for (const { name, labels } of trainable) {
   test(`train ${name}: the report fits on one screen, with the result last`, () =>
     withExamples(async () => {
-      const [words, result] = trainings[name]!;
+      const [words, result] =
+        trainings[name] ?? (labels === 'number' ? [prices, mae] : [churn, accuracy]);
       const text = await runOnTerminal(`train ${name} ${words} --out model`);
       const lines = text.split('\n');
       assert.ok(lines.length <= screenRows, `${lines.length} lines:\n${text}`);

@@ -12,6 +12,7 @@ import { readDenseLayers } from '../../../models/nets/dnn.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { readFloatTensor, type Fitted } from './fitted.ts';
 import type { ColumnFacts, AnyFacts } from '../../../models/core/model/facts.ts';
+import { isInFamily } from '../../../models/traits/families.ts';
 
 /** @throws ERR_CONFIG always */
 export function throwMissingMember({ model }: Fitted, member: string, remedy: string): never {
@@ -99,7 +100,7 @@ export const readCoefficients = cachePerModel((fitted): number[][] => {
 });
 
 export const readLayers = cachePerModel((fitted) => {
-  if (fitted.model !== 'dnn' || fitted.facts['layers'] !== undefined) {
+  if (!isInFamily(fitted, 'network') || fitted.facts['layers'] !== undefined) {
     const remedy = isLinear(fitted) ? 'use coef and intercept' : 'they are for hiddenLayerSizes';
     throwMissingMember(fitted, 'coefs or intercepts', remedy);
   }
@@ -108,7 +109,7 @@ export const readLayers = cachePerModel((fitted) => {
 
 /** Columns × (outputs · rank), in the units of the input and of the label. */
 export const readFactors = cachePerModel((fitted): Float32Array[] | undefined => {
-  if (fitted.model !== 'fm') return undefined;
+  if (!isInFamily(fitted, 'factorization')) return undefined;
   const { features, nComponents, scale, deviation } = fitted.facts as FmFacts;
   const [embeddings, scales] = ['embeddings', 'scales'].map((name) =>
     readFloatTensor(fitted, name),
@@ -125,7 +126,7 @@ export const countIterations = ({ summary }: Fitted): number => summary.nIter;
 
 /** Early stopping drops the trees after the best round, so that is the last one. */
 export function findBestIteration(fitted: Fitted): number {
-  if (fitted.model !== 'boosting')
+  if (!isInFamily(fitted, 'boosting'))
     throwMissingMember(
       fitted,
       'bestIteration',
@@ -138,7 +139,7 @@ export function findBestIteration(fitted: Fitted): number {
 /** The trees of a forest, or the rounds of boosting. */
 export function countEstimators(fitted: Fitted): number {
   if (!hasTrees(fitted)) throwMissingMember(fitted, 'nEstimators', 'it is for tree models');
-  return fitted.model === 'boosting'
+  return isInFamily(fitted, 'boosting')
     ? findBestIteration(fitted) + 1
     : (fitted.facts['trees'] as number);
 }
@@ -147,7 +148,7 @@ export function countEstimators(fitted: Fitted): number {
 export function createLeafFinder(fitted: Fitted): (row: SampleRow) => number | number[] {
   if (!hasTrees(fitted)) throwMissingMember(fitted, 'leaves for apply', 'it is for tree models');
   const find = createLeafIndexer(fitted as never);
-  return fitted.model === 'decision-tree' ? (row) => find(row)[0]! : find;
+  return isInFamily(fitted, 'tree') ? (row) => find(row)[0]! : find;
 }
 
 /** The gap of other losses is relative to the objective. */

@@ -59,6 +59,7 @@ import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
 import { truncateModel } from './truncate.ts';
 import { createRowMarker } from '../metrics/column-classes.ts';
+import { isInFamily } from '../../../models/traits/families.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
 function copyRows<T>(
@@ -73,10 +74,7 @@ function copyRows<T>(
 /** @throws ERR_CONFIG for a support vector machine that was not calibrated, and for an ensemble without probabilities */
 function checkCalibrated(fitted: Fitted): void {
   const { model, facts } = fitted;
-  const explain = isEnsemble(fitted)
-    ? explainNoProbabilities
-    : model === 'svm' && explainUncalibrated;
-  const reason = explain ? explain(facts) : undefined;
+  const reason = isEnsemble(fitted) ? explainNoProbabilities(facts) : explainUncalibrated(fitted);
   if (reason === undefined) return;
   throw new SystemError('ERR_CONFIG', `${model} predicts labels: ${formatForLibrary(reason)}`);
 }
@@ -223,7 +221,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   #mapScores<T>(X: AnyData, checks: PredictOptions, convert: (scores: number[]) => T) {
     const { fitted } = this.#predictor;
     const read = (scores: number[]) => convert(scores.length === 1 ? [0, ...scores] : scores);
-    if (fitted.model === 'dnn' || fitted.model === 'cnn')
+    if (isInFamily(fitted, 'network'))
       return this.#predictor.mapParts(X, checks, async (...part) =>
         (await computeNetMargins(...part)).map(read),
       );

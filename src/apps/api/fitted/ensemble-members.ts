@@ -15,6 +15,7 @@ import type { Fitted } from './fitted.ts';
 import { trivialSummary } from './plain-models.ts';
 import { dropDateLabel, type Predictor } from './predictor.ts';
 import { treeMembers, type TreeMembers } from './tree-members.ts';
+import { isInFamily } from '../../../models/traits/families.ts';
 
 const treesByForest = new WeakMap<Fitted, readonly object[]>();
 
@@ -26,7 +27,7 @@ export function listForestTrees<Model extends object>(
   forest: Fitted,
   open: (tree: Fitted) => Model,
 ): readonly (Model & TreeMembers)[] {
-  if (forest.model !== 'random-forest' && forest.model !== 'extra-trees')
+  if (!isInFamily(forest, 'forest'))
     throwMissingMember(forest, 'estimators', 'it is for forests; exportText prints any tree');
   const openTree = (index: number) =>
     open({
@@ -51,7 +52,7 @@ export async function predictStages<Result>(
   { X, checks }: { readonly X: AnyData; readonly checks: PredictOptions },
 ): Promise<IterableIterator<Result[]>> {
   const fitted = dropDateLabel(predictor.fitted);
-  if (fitted.model !== 'boosting')
+  if (!isInFamily(fitted, 'boosting'))
     throwMissingMember(fitted, 'staged predictions', 'they are for gradient boosting');
   const rows = await predictor.mapRowsWithMargins(X, checks, createRowStager(fitted));
   return iterateStages(fitted, rows, method) as IterableIterator<Result[]>;

@@ -3,6 +3,7 @@ import { camelCase } from '../../../base/name-case.ts';
 import { throwMissingMember } from './attributes.ts';
 import type { Fitted } from './fitted.ts';
 import { emptyHistory } from '../estimators/history.ts';
+import { isInFamily } from '../../../models/traits/families.ts';
 
 type Curves = Record<string, number[]>;
 
@@ -41,7 +42,7 @@ const xgboostNames: Readonly<Record<string, string>> = {
 /** The last curve is the one that early stopping follows. */
 function readValidationCurves(fitted: Fitted, member: string): Curves {
   const { validation, validationScores } = fitted.history ?? emptyHistory;
-  if (fitted.model !== 'boosting' || validation.length === 0)
+  if (!isInFamily(fitted, 'boosting') || validation.length === 0)
     throwMissingMember(
       fitted,
       member,

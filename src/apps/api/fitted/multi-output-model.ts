@@ -19,6 +19,7 @@ import { declareAbortable, type AbortOptions } from '../options/abort-options.ts
 import { runCooperatively, startSlice } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
 import { declareNoOptions } from '../options/resolve-options.ts';
+import { isInFamily } from '../../../models/traits/families.ts';
 
 /** The columns of `y`, by the names of their targets. @throws ERR_CONFIG unless all rows have the same length */
 export function splitOutputs(y: LabelMatrix, width = y[0]?.length || 1): Record<string, LabelList> {
@@ -101,7 +102,7 @@ export class MultiOutputModel<Output = number> {
   ): Promise<Leaves[]> {
     const [first] = this.estimators;
     const fitted = findFitted(first!)!;
-    if (fitted.model === 'boosting')
+    if (isInFamily(fitted, 'boosting'))
       throwMissingMember(fitted, 'trees that all outputs share', 'use estimators[i].apply');
     return (first as RegressionModel).apply<Leaves>(X, options);
   }

@@ -7,6 +7,7 @@ import { toStoredParams, type GivenParams } from '../options/saved-params.ts';
 import { throwMissingMember } from './attributes.ts';
 import { getEstimator, hasEstimator, registerEstimator } from './fitted-params.ts';
 import { findFitted, type Fitted } from './fitted.ts';
+import { isInFamily } from '../../../models/traits/families.ts';
 
 type TreeModel = Parameters<typeof truncateTrees>[0];
 
@@ -46,7 +47,7 @@ export function truncateModel<Model extends object>(
   open: (fitted: Fitted) => Model,
 ): Model {
   const fitted = findFitted(model)!;
-  if (fitted.model !== 'boosting')
+  if (!isInFamily(fitted, 'boosting'))
     throwMissingMember(fitted, 'truncate', 'it is for gradient boosting');
   const trees = fitted as unknown as TreeModel;
   const all = countRounds(trees.facts);

@@ -1,4 +1,5 @@
 // The options of an estimator class: how they are checked, translated for the model, merged and restored.
+import { assert } from '../../../base/assert.ts';
 import { listRenamedOptions } from '../../../base/stored-names/options.ts';
 import { listAliases } from '../../../models/core/options/aliases.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
@@ -168,6 +169,9 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   const specs = toOptionSpecs(filterKeys({ ...runTable, ...table }, (name) => !raw.includes(name)));
   const aliases = new Map(listAliases(specs).map(({ name, target }) => [name, target]));
   const names = [...Object.keys(table), ...aliases.keys(), ...raw];
+  const fixed = listFixedOptions(model.name);
+  const twice = names.filter((name) => fixed.has(name));
+  assert(twice.length === 0, `fixed-options.ts lists no option of ${spec.name}: ${twice.join()}`);
   const keys = { ...toKeyTree(names), ...model.more, ...fitOptionKeys };
   const has = (name: string) => Object.hasOwn(keys, name);
   const route = { caller: spec.name, task: model.classifies ? 'classification' : task };
@@ -182,7 +186,7 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   }
   return {
     has,
-    listKeys: () => [...Object.keys(keys), ...listFixedOptions(model.name).keys()],
+    listKeys: () => [...Object.keys(keys), ...fixed.keys()],
     toStandardName,
     /** The options for the model. @throws ERR_CONFIG */
     resolve(params: object): Params {

@@ -21,6 +21,7 @@ import { evaluateInSteps, fetchLocalModel, hasReport } from './evaluate.ts';
 import type { EvaluableModel } from './evaluate.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { traits } from '../../traits/by-model.ts';
 
 const sampleRows = [200, 20_000] as const;
 /** A model without any signal is as good as the constant only up to its smoothing and its held-out rows. */
@@ -122,7 +123,8 @@ function* compareNumbers(
 ): Steps<Comparison | undefined> {
   const read = (field: number) => new Float64Array(rows.map((row) => row[field]!));
   // The losses of these models grow linearly, so their constant is the median.
-  const isRobust = trained.model === 'svr' || Reflect.get(trained.facts, 'loss') === 'huber';
+  const isRobust =
+    traits[trained.model]?.isRobust ?? Reflect.get(trained.facts, 'loss') === 'huber';
   const ownLoss = isRobust ? ({ kind: 'quantile', quantile: 0.5 } as const) : loss;
   const numbers = { kind: 'numbers', values: read(2), ...(ownLoss && { loss: ownLoss }) } as const;
   const exposures = new Float32Array(read(3));

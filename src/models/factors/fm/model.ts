@@ -101,7 +101,7 @@ function estimateBytes({ data, threads, hosts = 1 }: SizeEstimate, options: FmOp
 export const fm = defineModel<'samples', typeof fmOptions, FmFacts>({
   name: 'fm',
   summary: 'factorization machine, for clicks and recommendations',
-  traits: { stepUnit: 'epoch', isBlackBox: true },
+  traits: { family: 'factorization', stepUnit: 'epoch', isBlackBox: true },
   classPrefix: 'FM',
   formula: [
     '(1/n) Σ_i c_i loss(y_i, b + Σ_j w_j x_ij + Σ_{j<k} ⟨v_j, v_k⟩ x_ij x_ik)',

@@ -9,7 +9,7 @@ import { isLogarithmic, type RegressionLoss } from '../../metrics/losses.ts';
 import type { TrainedModel } from '../../core/model.ts';
 import { explainUncalibrated } from '../../linear/svm/calibrated.ts';
 import { readTreeValues } from '../../trees/one-row.ts';
-import { treeEnsembles, type TreesMetadata } from '../../trees/stored.ts';
+import { type TreesMetadata } from '../../trees/stored.ts';
 import { createInputs, uniqueName, type InputMetadata, type Columns } from './columns.ts';
 import { describeTensor, encodeOnnxFile } from './file.ts';
 import { createGraph, type Graph } from './graph.ts';
@@ -17,6 +17,7 @@ import { sumTrees } from './trees.ts';
 import type { SharedFacts } from '../../core/model/facts.ts';
 import { applyExposure, createMargins } from './row-offsets.ts';
 import { describePrediction, writeLabel, writePrediction } from './prediction.ts';
+import { isInFamily, treeFamilies } from '../../traits/families.ts';
 
 type Find = Pick<Tensors, 'floats' | 'integers'>;
 
@@ -202,11 +203,11 @@ function writeClusters(
 
 /** @throws ERR_CONFIG for a model whose columns ONNX cannot describe */
 export function writeTableModel(
-  { model, facts: rawFacts }: Pick<TrainedModel, 'model' | 'facts'>,
+  saved: Pick<TrainedModel, 'model' | 'facts'>,
   find: Find,
   version: string,
 ): Uint8Array {
-  const facts = rawFacts as Metadata;
+  const facts = saved.facts as Metadata;
   const graph = createGraph();
   const columns = createInputs(graph, facts);
   const { scale } = facts;
@@ -214,17 +215,17 @@ export function writeTableModel(
     scale === 1 ? columns.rows : graph.node('Mul', [columns.rows, graph.constant([scale])]);
   const { names, inputs, addMargins } = createMargins(graph, facts, columns);
   const outputs = () => {
-    if (model === 'kmeans') return writeClusters(graph, { rows, names }, facts, find);
-    const scored = treeEnsembles.includes(model)
+    if (isInFamily(saved, 'centers')) return writeClusters(graph, { rows, names }, facts, find);
+    const scored = isInFamily(saved, ...treeFamilies)
       ? scoreTrees(graph, { rows, addMargins }, facts as Metadata & TreesMetadata, find)
       : scoreLinear(graph, { rows, addMargins }, facts, find);
     const scores = applyExposure(graph, facts, { rows: columns.rows, rate: scored.scores });
-    const hasProbabilities = model !== 'svm' || explainUncalibrated(rawFacts) === undefined;
+    const hasProbabilities = explainUncalibrated(saved) === undefined;
     return finish(graph, facts, { ...scored, scores, names, hasProbabilities });
   };
   const described = outputs();
   return encodeOnnxFile(graph, {
-    name: model,
+    name: saved.model,
     version,
     inputs,
     outputs: described,

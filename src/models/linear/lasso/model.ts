@@ -459,7 +459,7 @@ const commonDefinition = {
 export const lasso = defineModel<'samples', typeof lassoOptions, ColumnFacts & RegressionFacts>({
   name: 'lasso',
   summary: 'linear regression with L1 regularization',
-  traits: { duration: 'short' },
+  traits: { family: 'linear', duration: 'short' },
   purpose: 'column',
   everyday: ['standardize', 'sampleWeight', 'interval', 'alpha', 'cv'],
   ...commonDefinition,
@@ -494,7 +494,7 @@ export const elasticNet = defineModel<
 >({
   name: 'elastic-net',
   summary: 'linear regression and GLMs with L1 and L2 regularization',
-  traits: { duration: 'short' },
+  traits: { family: 'linear', duration: 'short' },
   otherNames: ['ridge'],
   purpose: 'column',
   everyday: [

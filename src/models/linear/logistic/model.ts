@@ -191,7 +191,7 @@ const describeObjective = ({ classes }: Samples, l1Ratio: number) => ({
 const binary = defineModel<'samples', typeof logisticOptions, ColumnFacts & ClassifierFacts>({
   name: 'logistic',
   summary: 'logistic regression, for any number of classes',
-  traits: { duration: 'short' },
+  traits: { family: 'linear', duration: 'short' },
   formula: [
     '(1/n) Σ_i c_i ln(1 + exp(−y_i z_i)) + λ (α ‖w‖₁ + (1 − α)/2 ‖w‖²)',
     'z = w·x + b, b is not regularized; y = −1 for the first class, 1 for the second',

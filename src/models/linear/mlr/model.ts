@@ -278,7 +278,7 @@ async function trainCentred(
 export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & ClassifierFacts>({
   name: 'mlr',
   summary: 'multinomial logistic regression',
-  traits: { stepUnit: 'epoch', duration: 'short' },
+  traits: { family: 'linear', stepUnit: 'epoch', duration: 'short' },
   otherNames: ['softmax'],
   formula: [
     '(1/n) Σ_i −c_i ln softmax(Wᵀx_i + b)_{y_i} + λ/2 ‖W‖²',

@@ -2,9 +2,14 @@
 // to probabilities.
 import type { TrainedModel } from '../../core/model.ts';
 import { msg, type Message } from '../../../base/message.ts';
+import { traits } from '../../traits/by-model.ts';
 
 /** Says why a machine has no probabilities, given its metadata or its training options. Undefined if it has them. */
-export function explainUncalibrated(facts: TrainedModel['facts']): Message | undefined {
+export function explainUncalibrated({
+  model,
+  facts,
+}: Pick<TrainedModel, 'model' | 'facts'>): Message | undefined {
+  if (!traits[model]?.needsCalibration) return undefined;
   if (facts['calibrated'] === true || Number(facts['calibration-folds']) > 0) return undefined;
   return msg`its scores are not calibrated; train it with --calibration-folds 5`;
 }

@@ -168,7 +168,7 @@ function trainSvm(session: Session, request: Request, scaling: Scaling | undefin
 export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFacts>({
   name: 'svm',
   summary: 'support vector classifier',
-  traits: { duration: 'short' },
+  traits: { family: 'linear', needsCalibration: true, duration: 'short' },
   formula: [
     '(1/n) Σ_i c_i max(0, 1 − y_i z_i)² + λ/2 ‖w‖²',
     'z = w·x + b, b is not regularized; c_i: sample weight times class weight',
@@ -226,6 +226,6 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
   linkedSettings: [penaltyNames],
   train: resolveThenTrain(resolveSvm, trainSvm),
   explain: explainSvm,
-  noProbabilities: explainUncalibrated,
+  noProbabilities: (facts) => explainUncalibrated({ model: 'svm', facts }),
   predict: predictSvm,
 });

@@ -108,7 +108,7 @@ export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & Regre
   ...linearRegressionBase,
   name: 'svr',
   summary: 'support vector regression',
-  traits: { duration: 'short' },
+  traits: { family: 'linear', isRobust: true, duration: 'short' },
   rebalancing: 'exact',
   formula: [
     '(1/n) Σ_i c_i max(0, |y_i − z_i| − ε)² + λ/2 ‖w‖²',

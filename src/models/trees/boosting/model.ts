@@ -36,7 +36,7 @@ export { countRounds, truncateTrees } from './truncate.ts';
 export const boosting = defineModel<'samples', typeof options, ColumnFacts & TreesMetadata>({
   name: 'boosting',
   summary: 'gradient-boosted trees',
-  traits: { stepUnit: 'round' },
+  traits: { family: 'boosting', stepUnit: 'round' },
   otherNames: ['xgboost', 'lightgbm', 'catboost'],
   classPrefix: 'GradientBoosting',
   rebalancing: 'exact',
