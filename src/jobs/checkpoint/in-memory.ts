@@ -9,6 +9,7 @@ import type { TrainJob } from '../job.ts';
 import { loadResumeInfo, openCheckpoint } from './checkpoint.ts';
 import type { DataHash } from './data-hash.ts';
 import { describeSettings, type Identity } from './identity.ts';
+import { isFixed, type OptionSources } from '../../models/core/settings/sources.ts';
 
 /** Adds bytes of the host's memory to the hash of one of a data set's arrays, so that its blocks do not matter. */
 type Add = (array: string, at: number, bytes: number) => void;
@@ -59,13 +60,13 @@ type Fit = {
   readonly model: string;
   readonly checkpoint: NonNullable<TrainJob['checkpoint']>;
   readonly request: TrainRequest<Dataset>;
-  /** The command-line names of the options that the caller has set. */
-  readonly typed: readonly string[];
+  readonly sources: OptionSources;
 };
 
-async function identify(session: Session, { model, request, typed }: Fit): Promise<Identity> {
+async function identify(session: Session, { model, request, sources }: Fit): Promise<Identity> {
   const { data, validation, from, options, maxIter, tol, randomState, policy } = request;
   const { host } = session;
+  const typed = Object.keys(options).filter((name) => isFixed(sources, name));
   const job = { model, options, maxIter, tol, randomState, ...policy, typed };
   const warmStart = from && { bytes: 0, blockHash: await hashModel(host.arena, from) };
   return {
@@ -83,7 +84,7 @@ async function identify(session: Session, { model, request, typed }: Fit): Promi
  * that releases the lock. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT
  */
 export async function resumeInMemory(session: Session, fit: Fit) {
-  const { model, checkpoint, request, typed } = fit;
+  const { model, checkpoint, request, sources } = fit;
   const job = { model, checkpoint, options: request.options };
   const onEvent: Parameters<typeof loadResumeInfo>[1]['hooks']['onEvent'] = (event) => {
     if (event.kind === 'warning') session.warn(event.text);
@@ -91,7 +92,7 @@ export async function resumeInMemory(session: Session, fit: Fit) {
   };
   const hooks = { signal: session.signal, onEvent };
   const resumed = await loadResumeInfo(job, { world: session.world, hooks });
-  const inherited = Object.entries(resumed.defaults).filter(([name]) => !typed.includes(name));
+  const inherited = Object.entries(resumed.defaults).filter(([name]) => !isFixed(sources, name));
   const options = {
     ...request.options,
     ...Object.fromEntries(inherited),

@@ -45,7 +45,7 @@ function unusedForOtherData(input: Dataset['kind']): Unused<string> {
 type UnusedCheck<Data> = {
   readonly data: Data;
   /** Names of given options on the command line. */
-  readonly typed: readonly string[];
+  readonly flags: readonly string[];
   readonly options: ModelOptions;
   readonly consistency: string;
 };
@@ -69,10 +69,10 @@ function formatWarnings(
   });
 }
 
-/** Warnings about reading options that have no effect with a saved model. `typed`: names of the given options. */
+/** Warnings about reading options that have no effect with a saved model. `flags`: names of the given options. */
 export function listUnusedForSavedModel(
   { name, input }: Pick<Model<never>, 'name' | 'input'>,
-  typed: readonly string[],
+  flags: readonly string[],
 ) {
   const why = 'because that was fixed during training';
   const unused: Unused<string> = {
@@ -82,20 +82,20 @@ export function listUnusedForSavedModel(
   };
   return formatWarnings(
     name,
-    typed.flatMap((option) => (unused[option] ? [[option, unused[option]] as const] : [])),
+    flags.flatMap((option) => (unused[option] ? [[option, unused[option]] as const] : [])),
   );
 }
 
 /** Warnings about options that have no effect in a training. */
 export function listUnusedWarnings<Data extends Dataset>(
   model: Model<Data>,
-  { data, typed, options, consistency }: UnusedCheck<Data>,
+  { data, flags, options, consistency }: UnusedCheck<Data>,
 ): Message[] {
   const unused: Unused<string> = {
     ...(model.readsFiles !== true && unusedForOtherData(model.input)),
     ...model.unused?.(options, data),
   };
-  const ignored = typed.flatMap((name) => {
+  const ignored = flags.flatMap((name) => {
     const why = unused[name];
     // Skip the lock-step warning with --consistency bsp: the user has asked for lock-step.
     return !why || (why === lockStepReason && consistency === 'bsp') ? [] : [[name, why] as const];

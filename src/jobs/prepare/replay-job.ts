@@ -2,7 +2,7 @@
 import { broadcast } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import type { LooseModel } from '../../models/core/model.ts';
-import { camelCase, kebabCase, listDefaults } from '../../models/core/options/options.ts';
+import { kebabCase, listDefaults } from '../../models/core/options/options.ts';
 import type { Settings } from '../../models/core/settings/settings.ts';
 import { readCardOptions } from '../../models/store/card.ts';
 import { inputSettings } from '../resolve/collect-settings.ts';
@@ -19,6 +19,8 @@ import type { JobHooks, TrainJob } from '../job.ts';
 import { editMessage } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
+import { addSources, isSetByUser, type OptionSources } from '../../models/core/settings/sources.ts';
+import { omitUndefined } from '../../base/optional-fields.ts';
 
 /** The options about the input, in one flat record. */
 export const flattenInput = ({ input, apart, wish }: TrainJob) => ({
@@ -33,13 +35,15 @@ export const flattenInput = ({ input, apart, wish }: TrainJob) => ({
   costs: wish?.costs,
 });
 
-/** The options that the user has set, by their names in programs. The job must not have replayed settings yet. */
-export function listUserNames(job: TrainJob): readonly string[] {
-  const { typed = Object.keys(job.options) } = job;
-  const names = Object.entries(flattenInput(job)).flatMap(([name, value]) =>
-    value === undefined ? [] : name,
-  );
-  return [...typed.map(camelCase), ...names];
+/** Who has set the options of a job as it was requested. A job without a list of flags has no defaults among its options. */
+export function listUserNames(job: TrainJob): OptionSources {
+  const written = addSources({}, job.typed ?? [], 'user');
+  const others = omitUndefined({
+    ...(!job.typed && !job.replay && job.options),
+    ...flattenInput(job),
+  });
+  const own = addSources(written, Object.keys(others), 'implied');
+  return addSources(own, Object.keys(job.replay?.settings.options ?? {}), 'replay');
 }
 
 /** Rank 0 reads the card. @throws ERR_CHECKPOINT if `path` is not a model */
@@ -60,16 +64,16 @@ export const readReplaySource = (path: string, world: World, hooks: JobHooks) =>
 
 /** The job with the replayed settings. One for `auto` becomes one for `model`. @throws ERR_CONFIG */
 export function applyReplay(job: TrainJob, model: LooseModel, source: ReplaySource): TrainJob {
+  const sources = listUserNames(job);
   const isAuto = job.model === 'auto';
   if (isAuto) checkReplayIsSingle(job.options);
   else checkReplayedModel(job.model, source.model);
-  const userNames = listUserNames(job);
   const given = { task: job.options['task'], label: job.input.label };
   const stored = listSettingValues({ ...source.settings.options, ...source.settings.input });
   const hasOtherTarget = Object.entries(given).some(
-    ([name, value]) => userNames.includes(name) && value !== stored[name],
+    ([name, value]) => isSetByUser(sources, name) && value !== stored[name],
   );
-  const replayed = selectReplayed(model, source.settings, userNames, hasOtherTarget);
+  const replayed = selectReplayed(model, source.settings, sources, hasOtherTarget);
   const { maxIter, tol, randomState, ...values } = listSettingValues(replayed.options);
   const flags = Object.entries(values).map(([name, value]) => [kebabCase(name), value] as const);
   const options = Object.entries({

@@ -3,7 +3,7 @@ import { SystemError } from '../../base/errors.ts';
 import { singleHostWorld } from '../../base/world.ts';
 import { adaptPolicyToHosts } from '../../engine/parameter-server/freshness.ts';
 import type { LooseModel, Session, TrainRequest } from '../../models/core/model.ts';
-import { kebabCase, listDefaults } from '../../models/core/options/options.ts';
+import { listDefaults } from '../../models/core/options/options.ts';
 import type { ResolveContext } from '../resolve/resolve.ts';
 import type { DefaultsContext, TrainingSetup } from '../resolve/data-defaults-types.ts';
 import { createSession } from '../host/job-host.ts';
@@ -12,6 +12,7 @@ import { isPiped } from '../memory/shortfall.ts';
 import { removeSpill } from '../read/spill.ts';
 import { readTrainingData, type TrainingData } from '../read/training-data.ts';
 import type { LoadedTraining } from '../save/train-result.ts';
+import { listUserNames } from './replay-job.ts';
 
 export function createTrainingRequest(
   {
@@ -83,11 +84,7 @@ export function createResolveContext(training: Training, read: TrainingData) {
     session,
     model,
     request: { ...createTrainingRequest(training, { ...read, from }), test: undefined },
-    typed: [
-      ...(job.typed ?? Object.keys(job.options)),
-      ...Object.keys(job.replay?.settings.options ?? {}).map(kebabCase),
-    ],
-    given: job.typed ?? [],
+    sources: listUserNames(job),
     trialSite: { job },
     warnOfUnused: session.warn,
     template: job.replay?.template,

@@ -16,8 +16,9 @@ export function inheritOptions(
   from: SavedOptions | undefined,
 ): { readonly job: TrainJob; readonly inherited: ModelOptions } {
   if (job.warmStart === undefined || isProgramPath(job.model)) return { job, inherited: {} };
-  const given = [...listUserNames(job), ...Object.keys(job.replay?.settings.options ?? {})];
-  const inherited = from ? listInheritedOptions(model, from, { options: job.options, given }) : {};
+  const inherited = from
+    ? listInheritedOptions(model, from, { options: job.options, sources: listUserNames(job) })
+    : {};
   // An empty text turns an option off.
   const options = Object.entries({ ...job.options, ...inherited }).filter(
     ([, value]) => value !== '',

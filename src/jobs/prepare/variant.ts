@@ -11,11 +11,13 @@ export function switchToVariant<Model extends LooseModel>(
   source: Dataset | string | undefined,
 ): { readonly job: TrainJob; readonly model: Model } {
   if (model.selectVariant === undefined || source === undefined) return { job, model };
-  const { typed = [], options } = job;
+  const { options } = job;
   const defaults = listDefaults(model.options);
   const given = model.options
     .map(({ name }) => name)
-    .filter((name) => typed.includes(name) || (options[name] ?? defaults[name]) !== defaults[name]);
+    .filter(
+      (name) => job.typed?.includes(name) || (options[name] ?? defaults[name]) !== defaults[name],
+    );
   // TypeScript cannot know that the data has the kind that the model reads.
   const variant = model.selectVariant(source as Samples | string, given);
   const changed = variant.name !== model.name && {

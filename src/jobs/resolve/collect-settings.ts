@@ -15,6 +15,7 @@ import {
 import type { TrainOutcome, TrainRequest } from '../../models/core/model.ts';
 import { camelCase, type ScalarOptions } from '../../models/core/options/options.ts';
 import type { Setting, SettingMap, Settings } from '../../models/core/settings/settings.ts';
+import { isSetByUser, type OptionSources } from '../../models/core/settings/sources.ts';
 
 /** The options about the input that are settings. Lists of columns are not: the columns have their own settings. */
 export const inputSettings = {
@@ -49,8 +50,8 @@ const columnLists = ['columns', 'drop', 'text', 'tags', 'categorical', 'numeric'
 
 /** Where the values of a training came from. Names are those of programs. */
 export type SettingSources = {
-  /** The options that the user has set, of the model and of the input. */
-  readonly userNames: readonly string[];
+  /** Who has set the options of the model and of the input. */
+  readonly userNames: OptionSources;
   /** The options about the input, the user's and the replayed ones, in one flat record. */
   readonly input: Readonly<Record<string, unknown>>;
   /** What this stage has chosen. */
@@ -121,7 +122,7 @@ function describeValues(
 ): SettingMap {
   const described = Object.entries(values).flatMap(([key, value]: [string, unknown]) => {
     const name = camelCase(key);
-    const source = userNames.includes(name) ? { source: 'user' } : otherwise(name);
+    const source = isSetByUser(userNames, name) ? { source: 'user' } : otherwise(name);
     return value === undefined ? [] : [[name, { value: toOptionText(value), ...source }] as const];
   });
   return Object.fromEntries(described) as SettingMap;

@@ -80,7 +80,7 @@ async function createJudge<Read extends WithData>(given: DefaultsContext<Read>, 
     given.model.columnJudge === 'linear' &&
     (await import('../../models/auto/model.ts')).findLinearModel(data);
   const session = { ...muteSession(given.session), onTrial: () => undefined };
-  const context = { ...given, session, ...(linear && { model: linear, typed: [] }) };
+  const context = { ...given, session, ...(linear && { model: linear, sources: {} }) };
   const measured = new Map<Read, TrialRows & { losses: Losses | undefined }>();
   return async (setup: TrainingSetup<Read>, trial: TrialRows) => {
     const known = measured.get(setup.read);

@@ -5,6 +5,7 @@ import type { LooseModel, Session, PenaltyScaler, TrainRequest } from '../../mod
 import type { ModelOptions } from '../../models/core/options/options.ts';
 import type { Message } from '../../base/message.ts';
 import type { SettingMap } from '../../models/core/settings/settings.ts';
+import type { OptionSources } from '../../models/core/settings/sources.ts';
 
 /** The settings that the defaults may change, and the data that was read with them. */
 export type TrainingSetup<Read> = {
@@ -29,8 +30,7 @@ export type ClassRules = {
 export type DefaultsContext<Read> = {
   readonly session: Session;
   readonly model: LooseModel;
-  /** The command-line names of the options that the user or replayed settings have fixed. */
-  readonly typed: readonly string[];
+  readonly sources: OptionSources;
   /** The request of a trial, apart from its data and options. `from` is the model of a warm start. */
   readonly request: Omit<TrainRequest<never>, 'data' | 'options'>;
   readonly classRules?: ClassRules;

@@ -16,6 +16,7 @@ import {
   type Scorer,
   type WithData,
 } from './scorer.ts';
+import { isFixed } from '../../models/core/settings/sources.ts';
 
 /**
  * The penalty is multiplied by this factor while the loss falls. A weaker one is not tried: duplicate rows and separable
@@ -47,13 +48,17 @@ export const tunePenalty = (
   });
 
 function scalePenalty(
-  { classRules, model, request, typed }: DefaultsContext<unknown>,
+  { classRules, model, request, sources }: DefaultsContext<unknown>,
   training: { readonly data: Samples; readonly options: ModelOptions },
   factor: number,
 ): ModelOptions | undefined {
   const rule = classRules?.scalePenalty ?? model.scalePenalty;
   const change = rule?.({ ...training, isWarmStart: request.from !== undefined }, factor);
-  return typed.some((name) => change?.[name] !== undefined) ? undefined : change;
+  return Object.entries(change ?? {}).some(
+    ([name, value]) => value !== undefined && isFixed(sources, name),
+  )
+    ? undefined
+    : change;
 }
 
 export const needsPenaltyTrial = (

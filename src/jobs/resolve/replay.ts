@@ -10,6 +10,7 @@ import type { SettingMap, Settings } from '../../models/core/settings/settings.t
 import { isEnsemble } from '../../models/ensemble/stored.ts';
 import { omitUndefined } from '../../base/optional-fields.ts';
 import { nameTargets } from './collect-settings.ts';
+import { isSetByUser, type OptionSources } from '../../models/core/settings/sources.ts';
 
 /** What a replay takes of a trained model. */
 export type ReplaySource = {
@@ -116,17 +117,17 @@ export function explainReplayFailure(thrown: unknown): unknown {
 /** The page is an output of one training. */
 const unreplayedOptions = ['page'];
 
-/** The stored settings without those that the user has replaced. `userNames`: as in programs. `hasOtherTarget`: by the label or the task. */
+/** The stored settings without those that the user has replaced. `hasOtherTarget`: by the label or the task. */
 export function selectReplayed(
   { linkedSettings = [] }: Pick<LooseModel, 'linkedSettings'>,
   { options, input = {}, targets }: Settings,
-  userNames: readonly string[],
+  sources: OptionSources,
   hasOtherTarget = false,
 ): Settings {
   const groups = [...linkedSettings, ['threshold', 'costs']];
-  const linked = groups.filter((group) => group.some((name) => userNames.includes(name)));
-  if (hasOtherTarget || userNames.includes('positive')) linked.push(['positive', 'threshold']);
-  const replaced = new Set([...unreplayedOptions, ...userNames, ...linked.flat()]);
+  const linked = groups.filter((group) => group.some((name) => isSetByUser(sources, name)));
+  if (hasOtherTarget || isSetByUser(sources, 'positive')) linked.push(['positive', 'threshold']);
+  const replaced = new Set([...unreplayedOptions, ...Object.keys(sources), ...linked.flat()]);
   const select = (settings: SettingMap): SettingMap =>
     Object.fromEntries(
       Object.entries(settings)

@@ -18,6 +18,7 @@ import { describeWinner } from './collect-settings.ts';
 import { listReplayWarnings, type ReplaySource } from './replay.ts';
 import { keepSavedOptions } from './warm-start.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { listWrittenFlags } from '../../models/core/settings/sources.ts';
 
 export type ResolveContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'> & {
   readonly model: Trainable | Chooser;
@@ -31,8 +32,6 @@ export type ResolveContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload
   readonly trialSite: Omit<TrialSite, 'checkpoint'>;
   /** For `auto`: opens the checkpoint of its trials, which is that of the final training too. */
   openCheckpoint?(setup: TrainingSetup<Read>): Promise<Checkpoint | undefined>;
-  /** The options to warn about if they have no effect, by their command-line names. */
-  readonly given: readonly string[];
   warnOfUnused(text: Message): void;
   /** The call has validation rows, in place of the file that the option `validation` names. */
   readonly hasValidationRows?: boolean;
@@ -52,7 +51,7 @@ async function warnOfInput<Read extends WithData>(
   {
     session,
     model,
-    given,
+    sources,
     request,
     template,
     warnOfUnused,
@@ -62,7 +61,12 @@ async function warnOfInput<Read extends WithData>(
 ): Promise<void> {
   const options = hasValidationRows ? { ...own, validation: 'rows' } : own;
   // TypeScript cannot know that the data has the kind that the model reads.
-  const usage = { typed: given, options, data: read.data as Samples, ...request.policy };
+  const usage = {
+    flags: listWrittenFlags(sources),
+    options,
+    data: read.data as Samples,
+    ...request.policy,
+  };
   listUnusedWarnings(model, usage).forEach((text) => warnOfUnused(text));
   if (template) listReplayWarnings(template, read.data).forEach((text) => session.warn(text));
   if (session.world.size > 1) return;

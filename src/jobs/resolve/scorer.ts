@@ -20,6 +20,7 @@ import type { Score } from '../../models/core/settings/winner.ts';
 import type { FoldPredictions } from '../evaluate/fold-predictions.ts';
 import { predictFolds } from '../evaluate/holdout.ts';
 import type { DefaultsContext } from './data-defaults-types.ts';
+import { isFixed } from '../../models/core/settings/sources.ts';
 
 export type WithData = { readonly data: Dataset };
 
@@ -111,7 +112,7 @@ export function createScorer(
     const mark = arena.mark();
     const { interval: _interval, validation: _validation, ...options } = given;
     // A candidate's C is meant for all rows, so a fold keeps its penalty per row.
-    if (typeof options['C'] === 'number' && !context.typed.includes('C'))
+    if (typeof options['C'] === 'number' && !isFixed(context.sources, 'C'))
       Object.assign(options, { C: (options['C'] * data.rows) / trainingRows });
     const derived = { ...options, ...classRules?.deriveOptions?.(data, options) };
     const sample =

@@ -13,6 +13,7 @@ import { arePixels } from '../../models/core/prepare/pixels.ts';
 import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import { chooseMatrixScaling } from './matrix-scale.ts';
+import { isFixed } from '../../models/core/settings/sources.ts';
 
 type Context = Omit<DefaultsContext<unknown>, 'reload' | 'readAlone'>;
 
@@ -20,15 +21,16 @@ const penaltyOptions = ['C', 'lambda', 'alpha'];
 const radiusOptions = ['eps', 'cluster-selection-epsilon'];
 
 /** The given option whose value is meant for unscaled columns. With an RBF kernel, the penalty is on weights of rows. */
-function findUnscaledOption({ typed, model }: Context, options: ModelOptions) {
+function findUnscaledOption({ sources, model }: Context, options: ModelOptions) {
+  const isSet = (name: string) => isFixed(sources, name) && options[name] !== undefined;
   if (model.comparesRows === true)
-    return typed.find((name) => radiusOptions.includes(name) && options[name] !== 0);
-  return typed.find((name) => penaltyOptions.includes(name) && options['kernel'] !== 'rbf');
+    return radiusOptions.find((name) => isSet(name) && options[name] !== 0);
+  return options['kernel'] === 'rbf' ? undefined : penaltyOptions.find(isSet);
 }
 
 /** True if no option decides the scaling. Centring would change the directions that the cosine and the inner product compare. */
 export const isScalingOpen = (context: Context, options: ModelOptions): boolean =>
-  !context.typed.includes('standardize') &&
+  !isFixed(context.sources, 'standardize') &&
   findUnscaledOption(context, options) === undefined &&
   options['metric'] !== 'cosine' &&
   options['metric'] !== 'inner-product';
@@ -57,9 +59,9 @@ export async function withScaling<Read extends { readonly data: Dataset }>(
   context: Context,
   setup: TrainingSetup<Read>,
 ): Promise<TrainingSetup<Read>> {
-  const isFixed = context.keepsScaling === true || context.typed.includes('standardize');
+  const isKept = context.keepsScaling === true || isFixed(context.sources, 'standardize');
   const isInherited = setup.settings?.['standardize']?.by === 'warm-start';
-  if (setup.options['standardize'] !== false || isFixed || isInherited) return setup;
+  if (setup.options['standardize'] !== false || isKept || isInherited) return setup;
   const { arena } = context.session.host;
   const mark = arena.mark();
   const standardize = await chooseStandardize(context, setup.options, setup.read.data);
@@ -81,7 +83,7 @@ export async function withMatrixScaling<Read extends { readonly data: Dataset }>
   const { options, read } = setup;
   const { data } = read;
   const isMatrix = data.kind === 'samples' && data.schema === undefined && data.storage !== 'u8';
-  if (!isMatrix || context.typed.includes('standardize') || options['kernel'] === 'rbf')
+  if (!isMatrix || isFixed(context.sources, 'standardize') || options['kernel'] === 'rbf')
     return setup;
   const isOpen = isScalingOpen(context, options);
   const chosen = await chooseMatrixScaling(context, { data, options }, isOpen);

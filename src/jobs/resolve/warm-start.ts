@@ -8,10 +8,10 @@ import { findSavedOption } from '../../models/core/warm-start/saved-options.ts';
 import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import type { WithData } from './scorer.ts';
+import { isFixed, listWrittenFlags } from '../../models/core/settings/sources.ts';
 
-type Context = Pick<DefaultsContext<never>, 'request' | 'typed'> & {
+type Context = Pick<DefaultsContext<never>, 'request' | 'sources'> & {
   readonly model: Pick<LooseModel, 'name' | 'keptOptions' | 'updateDefaults'>;
-  readonly given: readonly string[];
   warnOfUnused(text: Message): void;
 };
 
@@ -33,13 +33,13 @@ export function explainInheritedOptions(thrown: unknown, inherited: ModelOptions
 }
 
 function applyUpdateDefaults<Read extends WithData>(
-  { model, request: { from }, typed }: Context,
+  { model, request: { from }, sources }: Context,
   setup: TrainingSetup<Read>,
 ): TrainingSetup<Read> {
   const { data } = setup.read;
   if (model.updateDefaults === undefined || data.kind !== 'samples') return setup;
   const defaults = model.updateDefaults(from!, { data, options: setup.options });
-  const open = Object.entries(defaults).filter(([name]) => !typed.includes(name));
+  const open = Object.entries(defaults).filter(([name]) => !isFixed(sources, name));
   return applyChoice(setup, {
     source: 'rule',
     by: 'added-trees',
@@ -52,7 +52,7 @@ export function keepSavedOptions<Read extends WithData>(
   context: Context & { readonly isResumed?: boolean },
   resolved: TrainingSetup<Read>,
 ): TrainingSetup<Read> {
-  const { model, request, given, warnOfUnused } = context;
+  const { model, request, sources, warnOfUnused } = context;
   const { from } = request;
   if (from === undefined) return resolved;
   const initial = context.isResumed ? resolved : applyUpdateDefaults(context, resolved);
@@ -60,7 +60,7 @@ export function keepSavedOptions<Read extends WithData>(
   for (const [name, why] of Object.entries(model.keptOptions?.(initial.options) ?? {})) {
     const saved = findSavedOption(from, name);
     if (why === false || saved === initial.options[name]) continue;
-    if (given.includes(name))
+    if (listWrittenFlags(sources).includes(name))
       warnOfUnused(msg`${model.name} ignores --${name} in a warm start, ${why}`);
     const options = { [name]: saved } as ModelOptions;
     if (saved !== undefined) setup = applyChoice(setup, { ...source, options });

@@ -16,6 +16,7 @@ import {
   type Losses,
   type WithData,
 } from './scorer.ts';
+import { isFixed } from '../../models/core/settings/sources.ts';
 
 /** Range of row counts for the trial. Fewer rows tell too little; more take too long to read a second time. */
 const [rowsMin, rowsMax] = [200, 50_000];
@@ -29,7 +30,7 @@ const tfIdfC = 100;
 
 const isPenaltyOpen = (context: DefaultsContext<unknown>, { options }: TrainingSetup<unknown>) =>
   isScalingOpen(context, options) &&
-  !['lambda-ratio', 'path'].some((name) => context.typed.includes(name));
+  !['lambda-ratio', 'path'].some((name) => isFixed(context.sources, name));
 
 /** True if the options do not fix the word weighting, and a single host can try both counts and tf-idf. */
 function canTryTfIdf(

@@ -12,6 +12,7 @@ import { explainMemoryFailure } from '../memory/shortfall.ts';
 import type { Trainable } from '../read/training-data.ts';
 import { collectSettings, type SettingSources } from '../resolve/collect-settings.ts';
 import { explainReplayFailure } from '../resolve/replay.ts';
+import { isSetByUser } from '../../models/core/settings/sources.ts';
 
 export type Fit = Pick<PlannedTraining, 'job' | 'world'> & {
   readonly session: Session;
@@ -46,7 +47,7 @@ export async function trainModel(fit: Fit): Promise<TrainOutcome> {
     upgraded as TrainRequest<never>,
   );
   const solved = await requireFinite(model.options, request.options, training);
-  const outcome = sources.userNames.includes('tol') ? solved : acceptRounding(solved);
+  const outcome = isSetByUser(sources.userNames, 'tol') ? solved : acceptRounding(solved);
   const { data } = request;
   if (data.kind === 'samples') {
     const samples = { ...request, data, test: undefined, validation: undefined };

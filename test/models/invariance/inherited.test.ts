@@ -13,6 +13,7 @@ import { models } from '../../helpers/registry.ts';
 import { drawRows } from './datasets.ts';
 import { fit, takesWarmStart, type Fit } from './jobs.ts';
 import { mergeOptions, variants } from './variants.ts';
+import { addSources } from '../../../src/models/core/settings/sources.ts';
 
 /** Lengths, validation, initialization, searches and files. */
 const perRun = new RegExp(
@@ -32,7 +33,8 @@ for (const model of models) {
       const value = [...scalars, 'a'].find((each) => each !== spec.default && each !== 'auto');
       const settings = { options: { [camelCase(name)]: { value, source: 'user' } } };
       const saved = { options: { ...options, [name]: value }, settings };
-      const inherit = (given: string[]) => listInheritedOptions(model, saved, { options, given });
+      const inherit = (given: string[]) =>
+        listInheritedOptions(model, saved, { options, sources: addSources({}, given, 'user') });
       assert.equal(
         inherit([]),
         perRun.test(`${model.name} ${name}`) ? {} : { [name]: value },

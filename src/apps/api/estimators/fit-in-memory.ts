@@ -13,11 +13,7 @@ import { abandonFit, trainModel, type Fit } from '../../../jobs/train/fit.ts';
 import { formatMembers } from '../../../models/ensemble/chosen-members.ts';
 import type { Choice, Chooser } from '../../../models/auto/model.ts';
 import type { Model, Session, TrainOutcome, TrainRequest } from '../../../models/core/model.ts';
-import {
-  kebabCase,
-  listDefaults,
-  type ModelOptions,
-} from '../../../models/core/options/options.ts';
+import { camelCase, type ModelOptions } from '../../../models/core/options/options.ts';
 import type { AnyModel } from '../../../models/registry.ts';
 import { createTrainRequest, extractFitted, type Fitted } from '../fitted/fitted.ts';
 import { warnIfUnconverged } from '../fitted/convergence-warning.ts';
@@ -26,6 +22,8 @@ import { resolveCheckpoint } from '../../../jobs/options/shared-fields.ts';
 import { formatForLibrary } from '../options/option-names.ts';
 import { warnOnce } from '../options/resolve-options.ts';
 import type { ResolvedParams } from '../options/replay.ts';
+import { addSources, type OptionSources } from '../../../models/core/settings/sources.ts';
+import { omitUndefined } from '../../../base/optional-fields.ts';
 
 type Loaded = { readonly data: Dataset; readonly read?: LoadedInput['read'] | undefined };
 
@@ -42,8 +40,7 @@ type Source<Read> = Pick<
   'reload' | 'readCoded' | 'classRules' | 'hasValidationRows'
 > & {
   readonly model: AnyModel | Model<never> | Chooser;
-  /** The options of the call. `givenKeys`: those that the caller has set; a class may have added others. */
-  readonly params: ResolvedParams & { readonly givenKeys?: readonly string[] };
+  readonly params: ResolvedParams;
   /** The options of the model, with its defaults. */
   readonly options: ModelOptions;
   readonly loaded: Read;
@@ -52,14 +49,34 @@ type Source<Read> = Pick<
   prepare?(resolved: ResolvedTraining<Read>): Promise<Additions>;
 };
 
+/** The sources of a call's options, once its class, a replay and a warm start have added theirs. */
+function completeSources({
+  params,
+  model,
+  options,
+}: Pick<Source<never>, 'params' | 'model' | 'options'>): OptionSources {
+  const valued = Object.keys(omitUndefined(params));
+  const {
+    sources = addSources({}, [...valued, ...Object.keys(params.table ?? {})], 'implied'),
+    inherited = {},
+  } = params;
+  const all: Record<string, OptionSources[string]> = { ...sources };
+  // A class may derive `tol` from other options. It is then still a default, which asks for no more than float32 can give.
+  if (params.sources?.['tol'] === 'implied') all['tol'] = 'class';
+  for (const { name, default: usual } of model.options) {
+    const key = camelCase(name);
+    if (!valued.includes(key) || name in inherited) delete all[key];
+    // The options of a loaded model include the defaults.
+    else if (all[key] === 'user' && options[name] === usual) all[key] = 'implied';
+    else all[key] ??= 'class';
+  }
+  return all;
+}
+
 function createResolveContext<Read>(session: Session, source: Source<Read>): ResolveContext<Read> {
-  const { params, options, request = createTrainRequest(session.host, params) } = source;
+  const { params, request = createTrainRequest(session.host, params) } = source;
   // TypeScript cannot know that the data has the kind that the model reads.
   const model = source.model as ResolveContext<Read>['model'];
-  const isSet = (name: string) => model.options.some((option) => option.name === name);
-  const settings = Object.entries(params).map(([key, value]) => [kebabCase(key), value] as const);
-  const set = settings.filter(([name, value]) => value !== undefined && isSet(name));
-  const defaults = listDefaults(model.options);
   return {
     ...source,
     model,
@@ -67,20 +84,10 @@ function createResolveContext<Read>(session: Session, source: Source<Read>): Res
     request,
     template: params.replay?.template,
     trialSite: { job: { model: model.name, options: source.options, memory: params.memory } },
-    typed: set.map(([name]) => name).filter((name) => params.inherited?.[name] === undefined),
-    // The options of a loaded model include the defaults.
-    given: (params.givenKeys ?? [])
-      .map(kebabCase)
-      .filter((name) => !(name in defaults && defaults[name] === options[name])),
+    sources: completeSources(source),
     warnOfUnused: (text) => warnOnce(formatForLibrary(text), 'UNUSED_OPTION'),
   };
 }
-
-/** A class may derive `tol` from other options. It is then still a default, which asks for no more than float32 can give. */
-const listUserNames = (params: Source<never>['params']) =>
-  (params.userNames ?? Object.keys(params)).filter(
-    (name) => name !== 'tol' || (params.givenKeys?.includes(name) ?? true),
-  );
 
 const describeChoice = ({ members }: Choice) =>
   members
@@ -91,7 +98,7 @@ type Training = { readonly session: Session; readonly request: TrainRequest<Data
 
 /** Locks the folder of a training's checkpoints, and continues from them. Undefined for a fit without one. */
 type Resume = (
-  training: Training & Pick<ResolveContext<never>, 'typed'> & { readonly model: string },
+  training: Training & Pick<ResolveContext<never>, 'sources'> & { readonly model: string },
 ) => Promise<(Training & { open(): Promise<Fit['checkpoint']> }) | undefined>;
 
 async function resolveAndFit<Read extends Loaded>(
@@ -129,7 +136,7 @@ async function resolveAndFit<Read extends Loaded>(
     model,
     request,
     sources: {
-      userNames: [...listUserNames(params), ...Object.keys(params.table ?? {})],
+      userNames: context.sources,
       input: { ...params, ...params.table },
       resolved: resolved.settings ?? {},
     },

@@ -27,6 +27,7 @@ import { findAdvice } from './option-advice.ts';
 import { configError } from '../../../base/errors.ts';
 import { runTable } from '../../../models/core/options/run-options.ts';
 import { describeFix, describeRule, isAccepted, listFixedOptions } from './fixed-options.ts';
+import { addSources } from '../../../models/core/settings/sources.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
@@ -130,14 +131,21 @@ function mergeParams(
   return { ...copySavedMark(params), ...filterKeys(params as Params, keeps), ...changes };
 }
 
-/** The options for the model. `userNames`: those that follow from the caller's, and not from the defaults of the class. */
-function translateParams({ toModelOptions: translate }: ClassSpec, values: Params): Params {
+/** The options for the model, with their sources. `written`: those of `values` that are not a loaded model's own. */
+function translateParams(
+  { toModelOptions: translate }: ClassSpec,
+  values: Params,
+  written: readonly string[],
+): Params {
   const [options = values, defaults] = [values, {}].map(
     (own) => translate?.(own as never) as Params,
   );
   const isChanged = (name: string) =>
     values[name] !== undefined || options[name] !== defaults?.[name];
-  return { ...options, userNames: Object.keys({ ...values, ...options }).filter(isChanged) };
+  const implied = Object.keys({ ...values, ...options }).filter(isChanged);
+  const own = addSources({}, written.filter(isChanged), 'user');
+  const tableNames = Object.keys(values['table'] ?? {});
+  return { ...options, sources: addSources(own, [...implied, ...tableNames], 'implied') };
 }
 
 /** What to use in place of an unknown option. */
@@ -178,12 +186,6 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   const otherNames = { ...synonyms, ...spec.counterparts };
   const standardNames = new Map([...aliases, ...Object.entries(otherNames)]);
   const toStandardName = (name: string) => standardNames.get(name) ?? name;
-  /** The options that the caller has set: not a loaded model's own. */
-  function listGivenKeys(values: Params, params: Params) {
-    const typed = findChanges(params) ?? values;
-    const names = Object.keys(typed).map(toStandardName);
-    return Object.keys(values).filter((name) => names.includes(toStandardName(name)));
-  }
   return {
     has,
     listKeys: () => [...Object.keys(keys), ...fixed.keys()],
@@ -199,11 +201,12 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
       warnOfOneFeature(table, open);
       const values = toOptionValues(specs, resolveSynonyms(open), route);
       checkOptions(toOptionSpecs(own), toModelOptions(own, values));
+      const changed = Object.keys(findChanges(params as Params) ?? values).map(toStandardName);
+      const written = Object.keys(values).filter((name) => changed.includes(toStandardName(name)));
       return copyOptions(params, {
-        ...translateParams(spec, values),
+        ...translateParams(spec, values, written),
         ...(task && { task }),
         givenParams: { estimator: spec.name, params },
-        givenKeys: listGivenKeys(values, params as Params),
         className: spec.name,
       });
     },

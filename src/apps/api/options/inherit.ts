@@ -13,6 +13,7 @@ import { findWarmStart } from '../fitted/fitted.ts';
 import { libraryWording } from './option-names.ts';
 import type { ResolvedParams } from './replay.ts';
 import type { GivenParams } from './saved-params.ts';
+import { addSources } from '../../../models/core/settings/sources.ts';
 
 /** What a class adds to its options for a warm start. */
 type ClassInheritance = {
@@ -35,22 +36,19 @@ export function inheritOptions<Params extends ResolvedParams>(
 ): Params {
   const saved = findWarmStart(params, model.name);
   if (saved === undefined) return params;
-  const { userNames = [], fixedNames = [], givenParams, replay, convertSaved } = params;
+  const { fixedNames = [], givenParams, convertSaved } = params;
   // `null` turns an option off, and so leaves no value.
   const written = Object.entries(model.table).filter(([name, { aliases = {} }]) =>
     [name, ...Object.keys(aliases)].some((key) => givenParams?.params[key] !== undefined),
   );
-  const given = [
-    ...['task', ...userNames, ...fixedNames, ...callNames],
-    ...written.map(([name]) => name),
-    ...Object.keys(replay?.settings.options ?? {}),
-  ];
+  const decided = ['task', ...fixedNames, ...callNames, ...written.map(([name]) => name)];
+  const sources = addSources(params.sources ?? {}, decided, 'class');
   const stored = { ...saved.options, ...(saved.objective && { loss: saved.objective }) };
   const from = { options: convertSaved?.(stored) ?? stored, settings: saved.summary.settings };
   const options = { ...listDefaults(model.options), ...toModelOptions(model.table, params) };
   let inherited: ModelOptions;
   try {
-    inherited = listInheritedOptions(model, from, { options, given });
+    inherited = listInheritedOptions(model, from, { options, sources });
   } catch (thrown) {
     throw applyWording(thrown, libraryWording);
   }

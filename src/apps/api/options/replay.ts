@@ -18,11 +18,12 @@ import { findFitted } from '../fitted/fitted.ts';
 import { formatForLibrary, libraryWording } from './option-names.ts';
 import { warnOnce } from './resolve-options.ts';
 import type { Labelling } from '../../../engine/dataset/dataset.ts';
+import { addSources, type OptionSources } from '../../../models/core/settings/sources.ts';
 
-/** The options of a fit, with what its class has added. `userNames`: the options that follow from the caller's. */
+/** The options of a fit, with what its class has added. */
 export type ResolvedParams = FitOptions &
   Pick<TrainJob, 'replay'> & {
-    readonly userNames?: readonly string[];
+    readonly sources?: OptionSources;
     /** The options that a warm start has taken from its model. */
     readonly inherited?: ModelOptions;
   };
@@ -38,7 +39,7 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
   models: readonly Model[],
   labels?: Labelling,
 ): { readonly params: Params; readonly model?: Model } {
-  const { settings: from, table, userNames = [] } = params;
+  const { settings: from, table, sources = {} } = params;
   if (from === undefined) return { params };
   const fitted =
     findFitted(from) ??
@@ -60,10 +61,7 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
   }
   if (settings === undefined)
     warnOnce(formatForLibrary(incompleteReplayWarning), 'INCOMPLETE_SETTINGS');
-  const replayed = selectReplayed(model, source.settings, [
-    ...userNames,
-    ...Object.keys(table ?? {}),
-  ]);
+  const replayed = selectReplayed(model, source.settings, sources);
   const task = source.settings.options['task']?.value;
   const { task: ownTask = labels === 'class' ? 'classification' : task } = params as {
     readonly task?: string;
@@ -77,6 +75,7 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
     ...listSettingValues(replayed.input, [...inputSettings.corpus, 'positive', 'threshold']),
     ...listSettingValues(replayed.options),
     table: { ...listSettingValues(replayed.input, inputSettings.table), ...table },
+    sources: addSources(sources, Object.keys(replayed.options), 'replay'),
     replay: { settings: replayed, template: source.template },
   };
   return { params: replayedParams, model };

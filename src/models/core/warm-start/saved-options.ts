@@ -7,6 +7,7 @@ import { isUserCode } from '../options/forms.ts';
 import type { ModelOptions, OptionSpec } from '../options/options.ts';
 import { isPerRun } from '../options/per-run.ts';
 import type { Settings } from '../settings/settings.ts';
+import { isFixed, type OptionSources } from '../settings/sources.ts';
 
 /** `options`: as they were given, by their command-line names. Models of earlier releases have no `settings`. */
 export type SavedOptions = {
@@ -47,18 +48,18 @@ const namesFile = ({ form }: OptionSpec, value: unknown) =>
   (form === 'sizes' || form === 'layers') && String(value).endsWith('.txt');
 
 /**
- * The saved options that replace those of an update's call. `options`: of the call, with defaults. `given`: the names of
- * those that it has set, as in programs. A saved model never names a file or code for the update to open.
+ * The saved options that replace those of an update's call. `options`: of the call, with defaults.
+ * A saved model never names a file or code for the update to open.
  * @throws ERR_CONFIG if the call lacks the saved model's custom objective
  */
 export function listInheritedOptions(
   model: Inheriting,
   saved: SavedOptions,
-  { options, given }: { readonly options: ModelOptions; readonly given: readonly string[] },
+  { options, sources }: { readonly options: ModelOptions; readonly sources: OptionSources },
 ): ModelOptions {
   const differs = ({ name }: OptionSpec) => toOptionText(options[name]) !== saved.options?.[name];
   const changed = model.options
-    .filter((spec) => given.includes(camelCase(spec.name)) && differs(spec))
+    .filter((spec) => isFixed(sources, spec.name) && differs(spec))
     .map(({ name }) => camelCase(name));
   // A new loss replaces the parameters of the saved one, but a new parameter does not replace the loss.
   const replaced = [...(model.linkedSettings ?? []), classWeightNames]
@@ -66,7 +67,7 @@ export function listInheritedOptions(
     .flatMap((group) => group.filter((name) => name !== 'loss'));
   const inherited = model.options.flatMap((spec) => {
     const { name, form } = spec;
-    if (isPerRun(spec) || [...given, ...replaced].includes(camelCase(name))) return [];
+    if (isPerRun(spec) || isFixed(sources, name) || replaced.includes(camelCase(name))) return [];
     const value = readLastingValue(saved, spec) as ModelOptions[string] | undefined;
     if (value === undefined || value === options[name] || namesFile(spec, value)) return [];
     if (form === 'code' && typeof value === 'string' && isUserCode(value))
