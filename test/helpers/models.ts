@@ -25,6 +25,7 @@ import { specsFor } from './registry.ts';
 import type { JobHost } from '../../src/engine/supervisor/host.ts';
 import type { Triple } from '../oracle/factorization.ts';
 import type { Pairs } from '../oracle/softmax.ts';
+import { useHost } from './host-pool.ts';
 
 export const exampleData = (name: string) =>
   fileURLToPath(new URL(`../../examples/data/${name}`, import.meta.url));
@@ -193,8 +194,11 @@ export function trainShared(job: TrainJob, hooks: JobHooks, world?: World): Prom
   if (job.record !== undefined) return trainJob(job, hooks, world);
   const { threads, consistency } = job;
   const wanted = { job: 'fit', threads, reproducible: consistency === 'bsp' } as const;
-  return hosts.use({ ...wanted, isCustomProgram: isProgramPath(job.model) }, hooks.signal, (host) =>
-    trainJob(job, { ...hooks, makeHost: () => host }, world),
+  return useHost(
+    hosts,
+    { ...wanted, isCustomProgram: isProgramPath(job.model) },
+    hooks.signal,
+    (host) => trainJob(job, { ...hooks, makeHost: () => host }, world),
   );
 }
 

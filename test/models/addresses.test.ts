@@ -13,6 +13,7 @@ import { runJob } from '../../src/jobs/run-job.ts';
 import type { ScalarOptions } from '../../src/models/core/options/options.ts';
 import { findModel, models, specsFor } from '../helpers/registry.ts';
 import { longTest, some } from '../helpers/long.ts';
+import { useHost } from '../helpers/host-pool.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-addresses-'));
 const poolOptions = { cores: 64, idleMs: 60_000 };
@@ -107,7 +108,7 @@ const input = {
 /** Jobs of the command line, on threads of `hosts`. */
 function doneOn(hosts: HostPool, threads: number, job: Job): Promise<JobDone> {
   const { signal } = new AbortController();
-  return hosts.use({ job: 'fit', threads, reproducible: true }, signal, (host) =>
+  return useHost(hosts, { job: 'fit', threads, reproducible: true }, signal, (host) =>
     runJob(job, { signal, onEvent: () => undefined, makeHost: () => host }),
   );
 }

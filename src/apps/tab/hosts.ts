@@ -40,24 +40,14 @@ function discardHost({ arena }: JobHost): void {
 
 export const sharedHostPool: HostPool = {
   rowsMax: 50_000,
-  async use(_, signal, body) {
-    const ready = queue.take(1, signal);
-    if (ready !== undefined) await ready;
-    try {
-      await findPackageFiles();
-      const current = (host ??= createHost());
-      const mark = current.arena.mark();
-      try {
-        const result = await body(current);
-        current.arena.release(mark);
-        return result;
-      } catch (error) {
-        discardHost(current);
-        throw error;
-      }
-    } finally {
-      queue.end(1);
-    }
+  async take(exits, _, signal) {
+    await queue.take(1, signal);
+    exits.defer(() => queue.end(1));
+    await findPackageFiles();
+    const current = (host ??= createHost());
+    const mark = current.arena.mark();
+    exits.defer((failure) => (failure ? discardHost(current) : current.arena.release(mark)));
+    return current;
   },
   async close() {
     await queue.drained();

@@ -7,7 +7,7 @@ import { createScoringSpillPolicy } from './scoring.ts';
 import { createSpillPolicy } from './training.ts';
 
 export { findDiskFolder } from './disk.ts';
-export { withSpillCleanup } from '../read/spill.ts';
+export { removeSpill } from '../read/spill.ts';
 
 /** `memory`: the caller's limit in bytes. */
 type Call = { readonly model: LooseModel; readonly memory: number | undefined };

@@ -21,6 +21,7 @@ import { models } from '../../helpers/registry.ts';
 import { built, startScript } from '../../helpers/command.ts';
 import { trainOn } from '../../helpers/models.ts';
 import { longTest, some } from '../../helpers/long.ts';
+import { useHost } from '../../helpers/host-pool.ts';
 
 const prng = createPrng(7);
 const X = Array.from({ length: 80 }, () => Array.from({ length: 6 }, () => prng.uniform()));
@@ -58,7 +59,7 @@ test('hosts: jobs run in FIFO order, as many at once as the cores allow', async 
   await sharing(2, async (hosts) => {
     const order: string[] = [];
     const job = (name: string, threads: number) =>
-      hosts.use({ ...hostSpec, threads }, never, async () => {
+      useHost(hosts, { ...hostSpec, threads }, never, async () => {
         order.push(`+${name}`);
         await new Promise((resolve) => setTimeout(resolve, 20));
         order.push(`-${name}`);
@@ -72,8 +73,8 @@ test('hosts: jobs run in FIFO order, as many at once as the cores allow', async 
 test('hosts: predictions do not wait for a fit', async () => {
   await sharing(1, async (hosts) => {
     let predicted = 0;
-    await hosts.use(hostSpec, never, async () => {
-      const predict = () => hosts.use({ ...hostSpec, job: 'predict' }, never, count);
+    await useHost(hosts, hostSpec, never, async () => {
+      const predict = () => useHost(hosts, { ...hostSpec, job: 'predict' }, never, count);
       const count = () => Promise.resolve((predicted += 1));
       await Promise.all([predict(), predict()]);
     });
@@ -98,8 +99,8 @@ test('hosts: a job aborted in the queue never runs, and the next one does', asyn
     const abort = new AbortController();
     const ran: string[] = [];
     const job = (name: string, signal: AbortSignal) =>
-      hosts.use(hostSpec, signal, () => Promise.resolve(ran.push(name)));
-    const first = hosts.use(hostSpec, never, () => {
+      useHost(hosts, hostSpec, signal, () => Promise.resolve(ran.push(name)));
+    const first = useHost(hosts, hostSpec, never, () => {
       abort.abort();
       return Promise.resolve();
     });
@@ -115,14 +116,14 @@ test('hosts: a job aborted in the queue never runs, and the next one does', asyn
 test('hosts: a host is reused for a compatible job, even after a caller error', async () => {
   await sharing(2, async (hosts) => {
     const arena = (more = {}) =>
-      hosts.use({ ...hostSpec, ...more }, never, (host) => Promise.resolve(host.arena));
+      useHost(hosts, { ...hostSpec, ...more }, never, (host) => Promise.resolve(host.arena));
     const first = await arena();
     first.allocate(1000);
     assert.is(await arena(), first);
     assert.is(first.mark(), first.layout.arenaAt, 'it is empty again');
     assert.is.not(await arena({ isCustomProgram: true }), first);
     await captureError(() =>
-      hosts.use(hostSpec, never, () => Promise.reject(new Error('of the caller'))),
+      useHost(hosts, hostSpec, never, () => Promise.reject(new Error('of the caller'))),
     );
     assert.is(await arena(), first, 'what fails outside of runs leaves no trace');
     await hosts.close();
@@ -134,7 +135,7 @@ test('hosts: only jobs that need the memory of a host keep it alive', async () =
   const idleMs = 200;
   const hosts = createHostPool({ cores: 1, idleMs });
   const use = (bytes: number) =>
-    hosts.use(hostSpec, never, ({ arena }) => {
+    useHost(hosts, hostSpec, never, ({ arena }) => {
       const mark = arena.mark();
       arena.allocate(bytes);
       arena.release(mark);
@@ -159,7 +160,9 @@ test('hosts: only jobs that need the memory of a host keep it alive', async () =
 test('hosts: a memory limit lowers the number of threads', async () => {
   await sharing(64, async (hosts) => {
     const count = (threads: number, memory?: number) =>
-      hosts.use({ ...hostSpec, threads, memory }, never, (host) => Promise.resolve(host.threads));
+      useHost(hosts, { ...hostSpec, threads, memory }, never, (host) =>
+        Promise.resolve(host.threads),
+      );
     const counts = [count(64), count(64, 2 ** 28), count(3, 2 ** 28), count(64, 1), count(1, 1)];
     assert.equal(await Promise.all(counts), [64, 4, 3, 2, 1]);
   });
@@ -190,7 +193,7 @@ test('every model gives the same result in reused and in fresh memory', async ()
       const format = { samples: 'csv', ratings: 'ratings', corpus: 'libsvm' } as const;
       const job = { data: dataFor(model), format: format[model.input], maxIter: 3, audit: false };
       const hashes = [0, 0x3f, 0xff].map((rubbish) =>
-        hosts.use({ ...hostSpec, threads: 2 }, never, async (host) => {
+        useHost(hosts, { ...hostSpec, threads: 2 }, never, async (host) => {
           const { arena } = host;
           arena.u8.fill(rubbish, arena.layout.arenaAt, arena.layout.arenaAt + 2 ** 26);
           return (await trainOn(model.name, job, undefined, () => host)).modelHash;

@@ -1,5 +1,5 @@
 // Makes the estimator classes of the library: they hold options, and have `clone` and `fit`.
-import { withCallerStack } from '../caller-stack.ts';
+import { addCallerFrames } from '../caller-stack.ts';
 import { runTable } from '../../../models/core/options/run-options.ts';
 import type { OptionTable } from '../../../models/core/options/options.ts';
 import { estimatorInfos } from './estimator-info.ts';
@@ -137,7 +137,12 @@ function createMethods(options: object, { bind, check, register }: MethodContext
       const [next, ...others] = dropMapArguments(data.slice(fit.length));
       for (const argument of [fit.length === 1 ? dropLabels(next) : next, ...others])
         check(argument, {});
-      return register(await withCallerStack(() => fit(...data)));
+      const callSite = new Error();
+      try {
+        return register(await fit(...data));
+      } catch (error) {
+        throw addCallerFrames(error, callSite);
+      }
     };
     return [name, method] as const;
   });

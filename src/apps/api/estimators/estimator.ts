@@ -18,13 +18,16 @@ import type { Session } from '../../../models/core/model.ts';
 import type { Consistency } from '../../../engine/parameter-server/freshness.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
-import { callOption, withCallbacks } from '../hosts/callbacks.ts';
+import { callOption, guardCallbacks } from '../hosts/callbacks.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { checkpointKeys, type CheckpointOptions } from '../options/checkpoint.ts';
 import { formatForLibrary } from '../options/option-names.ts';
 import type { TableOptions } from '../../../data/load/sample-options.ts';
 import { emitWarning } from '../options/emit-warning.ts';
 import { toOptionKeys, type OptionKeys } from '../options/resolve-options.ts';
+import { withExitStack, type ExitStack } from '../../../base/exit-stack.ts';
+import { isPromise } from '../../../base/built-ins.ts';
+import { whenReady } from '../hosts/core-queue.ts';
 
 /** The common part of all fitted and loaded models. */
 type FittedModel = { readonly summary: object; save(directory: string): Promise<void> };
@@ -117,19 +120,14 @@ export const listWarnings = (session: Session): readonly string[] => [
   ...(warningsBySession.get(session.warn) ?? []),
 ];
 
-/**
- * Queues `body` to run on the program's threads. If the job has to wait, `data` is copied, so that the caller's later
- * changes to its arrays do not affect it.
- */
-export function runOnSharedHost<D, T>(
+type HostOptions = FitOptions & { readonly isCustomProgram?: boolean; readonly isInline?: boolean };
+
+/** Queues a job for the program's threads, and returns its session: no promise if the job starts at once. */
+export function takeSession(
+  exits: ExitStack,
   job: 'fit' | 'predict',
-  options: FitOptions & {
-    readonly isCustomProgram?: boolean;
-    readonly isInline?: boolean;
-  },
-  data: D,
-  body: (host: JobHost, session: Session, data: D) => Promise<T>,
-): Promise<T> {
+  options: HostOptions,
+): Session | Promise<Session> {
   const { consistency, isCustomProgram = false, isInline = false } = options;
   const { threads = isInline ? 1 : defaultThreads() } = options;
   const hostRequest = {
@@ -140,33 +138,38 @@ export function runOnSharedHost<D, T>(
     isCustomProgram,
     isInline,
   };
-  return withCallbacks(options.signal, (signal, call) => {
-    const reportProgress = (values: Metrics) =>
-      call(() => callOption(options, 'onProgress', values));
-    let [snapshot, hasStarted] = [data, false];
-    const result = sharedHostPool.use(hostRequest, signal, (host) => {
-      hasStarted = true;
-      const warnings = new Set<string>();
-      const session: Session = {
-        host,
-        byWork: options.threads === undefined,
-        world: host.world,
-        signal,
-        onProgress: (_, values) => reportProgress(values),
-        onEvent: (event) => event.kind === 'progress' && reportProgress(event.values),
-        warn: (text, code) => {
-          warnings.add(formatForLibrary(omitCells(text)));
-          if (code !== undefined || job === 'fit') emitWarning(text, code);
-        },
-        say: (text) => call(() => callOption(options, 'onMessage', formatForLibrary(text))),
-      };
-      warningsBySession.set(session.warn, warnings);
-      return body(host, session, snapshot);
-    });
-    if (!hasStarted) snapshot = tryClone(data);
-    return result;
-  });
+  const { signal, call } = guardCallbacks(exits, options.signal);
+  const reportProgress = (values: Metrics) => call(() => callOption(options, 'onProgress', values));
+  const warnings = new Set<string>();
+  const warn: Session['warn'] = (text, code) => {
+    warnings.add(formatForLibrary(omitCells(text)));
+    if (code !== undefined || job === 'fit') emitWarning(text, code);
+  };
+  warningsBySession.set(warn, warnings);
+  return whenReady(sharedHostPool.take(exits, hostRequest, signal), (host): Session => ({
+    host,
+    byWork: options.threads === undefined,
+    world: host.world,
+    signal,
+    onProgress: (_, values) => reportProgress(values),
+    onEvent: (event) => event.kind === 'progress' && reportProgress(event.values),
+    warn,
+    say: (text) => call(() => callOption(options, 'onMessage', formatForLibrary(text))),
+  }));
 }
+
+/** If the job has to wait, `data` is copied, so that the caller's later changes to its arrays do not affect it. */
+export const runOnSharedHost = <D, T>(
+  job: 'fit' | 'predict',
+  options: HostOptions,
+  data: D,
+  body: (host: JobHost, session: Session, data: D) => Promise<T>,
+): Promise<T> =>
+  withExitStack(async (exits) => {
+    const taken = takeSession(exits, job, options);
+    const snapshot = isPromise(taken) ? tryClone(data) : data;
+    return whenReady(taken, (session) => body(session.host, session, snapshot));
+  });
 
 function tryClone<D>(data: D): D {
   try {

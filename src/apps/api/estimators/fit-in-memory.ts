@@ -12,7 +12,7 @@ import { countFreeBytes } from '../../../jobs/memory/budget.ts';
 import { abandonFit, trainModel, type Fit } from '../../../jobs/train/fit.ts';
 import { formatMembers } from '../../../models/ensemble/chosen-members.ts';
 import type { Choice, Chooser } from '../../../models/auto/model.ts';
-import type { Model, Session, TrainOutcome, TrainRequest } from '../../../models/core/model.ts';
+import type { Model, Session, TrainRequest } from '../../../models/core/model.ts';
 import { camelCase, type ModelOptions } from '../../../models/core/options/options.ts';
 import type { AnyModel } from '../../../models/registry.ts';
 import { createTrainRequest, extractFitted, type Fitted } from '../fitted/fitted.ts';
@@ -24,18 +24,11 @@ import { warnOnce } from '../options/resolve-options.ts';
 import type { ResolvedParams } from '../options/replay.ts';
 import { addSources, type OptionSources } from '../../../models/core/settings/sources.ts';
 import { omitUndefined } from '../../../base/optional-fields.ts';
+import { withExitStack, type ExitStack } from '../../../base/exit-stack.ts';
 
 type Loaded = { readonly data: Dataset; readonly read?: LoadedInput['read'] | undefined };
 
-/** What a source adds to the resolved training. */
-type Additions = {
-  readonly session?: Session;
-  readonly request?: Partial<TrainRequest<Dataset>>;
-  /** Runs after the training. Returns fields of the fitted model that replace those of `fitted`. */
-  complete?(fitted: Fitted, outcome: TrainOutcome): Promise<Partial<Fitted>>;
-};
-
-type Source<Read> = Pick<
+export type Source<Read> = Pick<
   ResolveContext<Read>,
   'reload' | 'readCoded' | 'classRules' | 'hasValidationRows'
 > & {
@@ -46,7 +39,6 @@ type Source<Read> = Pick<
   readonly loaded: Read;
   /** The result of `createTrainRequest`, if the source has needed it. */
   readonly request?: ResolveContext<Read>['request'];
-  prepare?(resolved: ResolvedTraining<Read>): Promise<Additions>;
 };
 
 /** The sources of a call's options, once its class, a replay and a warm start have added theirs. */
@@ -96,47 +88,68 @@ const describeChoice = ({ members }: Choice) =>
 
 type Training = { readonly session: Session; readonly request: TrainRequest<Dataset> };
 
-/** Locks the folder of a training's checkpoints, and continues from them. Undefined for a fit without one. */
-type Resume = (
-  training: Training & Pick<ResolveContext<never>, 'sources'> & { readonly model: string },
-) => Promise<(Training & { open(): Promise<Fit['checkpoint']> }) | undefined>;
+/** Locks the folder of a training's checkpoints until the exit, and continues from them. Undefined for a fit without one. */
+async function resume(
+  exits: ExitStack,
+  params: ResolvedParams,
+  { session, ...training }: Training & { readonly model: string; readonly sources: OptionSources },
+) {
+  const { checkpoint } = resolveCheckpoint(params.checkpoint);
+  if (checkpoint === undefined) return undefined;
+  const { resumeInMemory } = await import('#node-lazy/jobs/checkpoint/in-memory');
+  const resumed = await resumeInMemory(session, { ...training, checkpoint });
+  exits.defer(() => resumed.release());
+  return resumed;
+}
 
-async function resolveAndFit<Read extends Loaded>(
-  outer: Session,
+/** A training whose model and options are settled. The caller may add to its session and its request. */
+export type ResolvedFit<Read> = ResolvedTraining<Read> &
+  Training & { readonly params: ResolvedParams; readonly sources: OptionSources };
+
+export async function resolveInMemory<Read extends Loaded>(
+  exits: ExitStack,
+  session: Session,
   source: Source<Read>,
-  resume: Resume,
-): Promise<Fitted> {
+): Promise<ResolvedFit<Read>> {
   const { params } = source;
-  const context = createResolveContext(outer, source);
-  const openCheckpoint = async ({ read, options }: TrainingSetup<Read>) => {
-    const request = { ...context.request, data: read.data, options };
-    return (await resume({ ...context, request, model: source.model.name }))?.open();
-  };
+  const context = createResolveContext(session, source);
+  const { sources } = context;
+  const describe = ({ read, options }: TrainingSetup<Read>) => ({
+    session,
+    sources,
+    request: { ...context.request, data: read.data, options },
+  });
+  const openCheckpoint = async (setup: TrainingSetup<Read>) =>
+    (await resume(exits, params, { ...describe(setup), model: source.model.name }))?.open();
   const setup = { options: source.options, table: params.table ?? undefined, read: source.loaded };
   const resolved = await resolveTraining(
     { ...context, openCheckpoint },
     markInherited(setup, params.inherited),
   );
-  const { model, options, read: loaded, chosen } = resolved;
-  const added = (await source.prepare?.(resolved)) ?? {};
+  return { ...resolved, ...describe(resolved), params };
+}
+
+/**
+ * Its checkpoint is removed on exit, unless the job fails or is stopped before that. `trained` is the model in the host.
+ * @throws ERR_CONFIG, ERR_NOT_FINITE, ERR_LIMIT, ERR_CHECKPOINT, or ERR_ABORTED when the signal fires
+ */
+export async function trainInMemory(exits: ExitStack, resolved: ResolvedFit<Loaded>) {
+  const { params, sources, model, chosen, read: loaded } = resolved;
+  const { host } = resolved.session;
   const fresh = {
-    session: {
-      ...(added.session ?? outer),
-      countFreeBytes: () => countFreeBytes(outer.host, params),
-    },
-    request: { ...context.request, data: loaded.data, options, ...added.request },
+    session: { ...resolved.session, countFreeBytes: () => countFreeBytes(host, params) },
+    request: resolved.request,
   };
-  const resumed = chosen ? undefined : await resume({ ...context, ...fresh, model: model.name });
+  const resumed = chosen
+    ? undefined
+    : await resume(exits, params, { ...fresh, model: model.name, sources });
   const { session, request } = resumed ?? fresh;
-  const notes = [...(loaded.read?.notes ?? []), ...(resolved.notes ?? [])];
-  if (chosen) notes.push(describeChoice(chosen));
-  const read = { warnings: [], ...loaded.read, notes };
   const fit: Fit = {
     session,
     model,
     request,
     sources: {
-      userNames: context.sources,
+      userNames: sources,
       input: { ...params, ...params.table },
       resolved: resolved.settings ?? {},
     },
@@ -145,36 +158,27 @@ async function resolveAndFit<Read extends Loaded>(
     world: session.world,
     checkpoint: resolved.checkpoint ?? (await resumed?.open()),
   };
-  try {
-    const trained = await trainModel(fit);
-    const outcome = { ...trained, metrics: { ...trained.metrics, ...chosen?.metrics } };
-    const isComplete = session.host.endedBy === undefined;
-    const warning = isComplete ? warnIfUnconverged(model.name, outcome) : undefined;
-    if (warning !== undefined) session.warn(warning);
-    const own = await extractFitted(session, outcome, {
-      fit: params,
-      options: request.options,
-      read,
-    });
-    const fitted = { ...own, ...(await added.complete?.(own, outcome)) };
-    await fit.checkpoint?.end(isComplete);
-    return fitted;
-  } catch (thrown) {
-    throw await abandonFit(fit, thrown);
-  }
+  exits.defer(async (failure) => {
+    if (failure) throw await abandonFit(fit, failure.thrown);
+  });
+  const outcome = await trainModel(fit);
+  const isComplete = host.endedBy === undefined;
+  exits.defer((failure) => failure ?? fit.checkpoint?.end(isComplete));
+  const warning = isComplete ? warnIfUnconverged(model.name, outcome) : undefined;
+  if (warning !== undefined) session.warn(warning);
+  const notes = [...(loaded.read?.notes ?? []), ...(resolved.notes ?? [])];
+  if (chosen) notes.push(describeChoice(chosen));
+  const fitted = await extractFitted(
+    session,
+    { ...outcome, metrics: { ...outcome.metrics, ...chosen?.metrics } },
+    { fit: params, options: request.options, read: { warnings: [], ...loaded.read, notes } },
+  );
+  return { fitted, trained: outcome.trained };
 }
 
-/** @throws ERR_CONFIG, ERR_NOT_FINITE, ERR_LIMIT, ERR_CHECKPOINT, or ERR_ABORTED when the signal fires */
-export async function fitInMemory<Read extends Loaded>(
-  session: Session,
-  source: Source<Read>,
-): Promise<Fitted> {
-  const { checkpoint } = resolveCheckpoint(source.params.checkpoint);
-  let lock: { release(): void } | undefined;
-  const resume: Resume = async (training) => {
-    if (checkpoint === undefined) return undefined;
-    const { resumeInMemory } = await import('#node-lazy/jobs/checkpoint/in-memory');
-    return (lock = await resumeInMemory(training.session, { ...training, checkpoint }));
-  };
-  return resolveAndFit(session, source, resume).finally(() => lock?.release());
-}
+/** Both stages, for a source that adds nothing between or after them. */
+export const fitInMemory = (session: Session, source: Source<Loaded>): Promise<Fitted> =>
+  withExitStack(async (exits) => {
+    const resolved = await resolveInMemory(exits, session, source);
+    return (await trainInMemory(exits, resolved)).fitted;
+  });

@@ -1,5 +1,4 @@
-// Fits models to rows: the common part of all classes.
-import type { ResolvedTraining } from '../../../jobs/resolve/resolve.ts';
+// Fits models to rows: the common part of all classes. Start reading at `fitRows`.
 import type { ClassRules } from '../../../jobs/resolve/data-defaults-types.ts';
 import { importSpillRules, withRowReader } from '../../../jobs/read/input.ts';
 import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
@@ -7,7 +6,7 @@ import { readClassLabels } from '../../../models/anywhere/labels.ts';
 import type { Chooser } from '../../../models/auto/model.ts';
 import type { Defined } from '../../../models/core/define.ts';
 import { rejectNumericLabels } from '../../../models/core/prepare/labels.ts';
-import type { Session, TrainedModel, TrainOutcome } from '../../../models/core/model.ts';
+import type { Session, TrainedModel } from '../../../models/core/model.ts';
 import {
   toModelOptions,
   type ModelOptions,
@@ -21,15 +20,15 @@ import {
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
 import { resolveModelOptions, withDefaults } from './estimator.ts';
 import { findFitted, findWarmStart, createTrainRequest, type Fitted } from '../fitted/fitted.ts';
-import { withCachedInput } from '../inputs/input-cache.ts';
-import type { InputData, LoadedInput } from '../inputs/input-data.ts';
+import { openCachedInput } from '../inputs/input-cache.ts';
+import type { InputData, LoadedInput, OpenInput } from '../inputs/input-data.ts';
 import { tableName } from '../tables/load-table.ts';
 import { createLabelMetadata, restoreClassTypes, type ClassLabel } from '../inputs/labels.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import type { ReadingRules } from '../../../jobs/job.ts';
 import { findEarlierReading } from '#node/jobs/resolve/earlier-reading';
 import { isStream } from '../tables/sources.ts';
-import { fitInMemory } from './fit-in-memory.ts';
+import { resolveInMemory, trainInMemory, type ResolvedFit, type Source } from './fit-in-memory.ts';
 import { declareClasses, placeClasses } from './partial-fit.ts';
 import { recordHistory } from './history.ts';
 import { toThresholdSpec } from '../../../jobs/options/shared-fields.ts';
@@ -57,6 +56,7 @@ import { hasUserCode, listCodeModules } from '../../../base/program-path.ts';
 import { numberRows } from '../../../engine/dataset/rows/row-values.ts';
 import { copyOptions } from '../options/resolve-options.ts';
 import { toVariantOptions } from '../../../models/core/options/variant-options.ts';
+import { ExitStack } from '../../../base/exit-stack.ts';
 
 /** A model, with what an estimator class decides only when it has the data. */
 export type Learner = Defined<Samples, OptionTable> & {
@@ -141,16 +141,11 @@ type FitCall = {
   readonly fit: ClassFitOptions & ThresholdOptions;
   readonly labels: Labelling;
   readonly validation: InputData | undefined;
-  readonly request: ReturnType<typeof createTrainRequest>;
 };
 
 /** Adds what only rows have: a positive class and its threshold, a validation set, learning curves and clusters. */
-async function prepareRows(
-  session: Session,
-  resolved: ResolvedTraining<LoadedInput>,
-  call: FitCall,
-) {
-  const { fit } = call;
+async function prepareRows(resolved: ResolvedFit<LoadedInput>, call: FitCall) {
+  const [{ session }, { fit }] = [resolved, call];
   // A class trains only models of samples.
   const model = resolved.model as unknown as Learner;
   const spec = toThresholdSpec(fit);
@@ -164,7 +159,8 @@ async function prepareRows(
   const validation = await loadValidationSet(session, model, { ...call, options, data });
   const { isIncremental } = fit;
   const request = {
-    ...call.request,
+    ...resolved.request,
+    test: undefined,
     data,
     ...(hasUserCode(options) && {
       data: numberRows(data, resolved.read.labelledRows),
@@ -177,7 +173,22 @@ async function prepareRows(
   const hasThreshold = (spec.threshold ?? spec.costs) !== undefined;
   const findThreshold = hasThreshold && prepareThreshold(rowSession, { model, request }, spec);
   const { session: recording, history } = recordHistory(rowSession);
-  const complete = async (fitted: Fitted, { trained }: TrainOutcome) => ({
+  return {
+    training: { ...resolved, session: recording, request },
+    model,
+    data,
+    findThreshold,
+    history,
+  };
+}
+
+/** Adds the results of what `prepareRows` has prepared. */
+async function completeRows(
+  session: Session,
+  { model, data, findThreshold, history }: Awaited<ReturnType<typeof prepareRows>>,
+  { fitted, trained }: { readonly fitted: Fitted; readonly trained: TrainedModel },
+): Promise<Fitted> {
+  return {
     ...fitted,
     code: model,
     ...(model.clusters && { assignments: await assignClusters(session, model, trained, data) }),
@@ -185,8 +196,7 @@ async function prepareRows(
     // Each target has a run of its own.
     ...(data.targets === undefined && { history }),
     ...(history.validation.length > 0 && { training: { ...fitted.training, history } }),
-  });
-  return { session: recording, request, complete };
+  };
 }
 
 /** Classes of a warm start's model keep their types, also if the batch lacks them. */
@@ -277,14 +287,13 @@ function createFitCall(fit: ClassFitOptions, options: ModelOptions) {
   return { job: 'fit', options: copyOptions(fit, { ...fit, isCustomProgram }) } as const;
 }
 
-/** `earlier`: the fit continues one of an earlier release, which read rows by these rules, and inherited no options. */
-async function loadAndFit(
+/** The model and the options of a call. `earlier`: it continues a fit of an earlier release, which inherited no options. */
+function planFit(
   learner: Learner | Chooser,
   params: ClassFitOptions,
   fitInput: FitInput,
-  labels: Labelling,
-  earlier?: ReadingRules,
-): Promise<Fitted> {
+  { labels, earlier }: { readonly labels: Labelling; readonly earlier: ReadingRules | undefined },
+) {
   const { matrixDefaults } = learner as Partial<Learner>;
   const replay = applyReplay(params, listReplayable(learner, params), labels);
   const [own, { validation: given, roles, ...input }] = moveWeightList(replay.params, fitInput);
@@ -300,70 +309,97 @@ async function loadAndFit(
     ...fit,
     ...toColumnOptions(roles),
   });
-  // Groups and times take much longer to parse than to copy.
-  const isSlow =
-    (roles?.groups ?? roles?.time) !== undefined &&
-    ![input.X, roles!.groups, roles!.time].every(isShort);
-  const source = isSlow ? captureInput(input, fit) : input;
-  const planning = planLoading(
-    model,
-    { fit, options, saved, labels },
-    { ...source, roles: isSlow ? captureRowOptions(roles!) : roles },
-  );
-  const { values, loadOptions } = isSlow
-    ? await runCooperatively(planning, fit.signal)
-    : runToCompletion(planning);
-  return withCachedInput(
-    createFitCall(fit, options),
-    { ...source, values },
-    { ...earlier, ...loadOptions },
-    async (session, read, reload) => {
-      if (saved && fit.classes) placeClasses(read.data.classes, fit.classes);
-      const declared = saved ? undefined : fit.classes;
-      const loaded = declared ? declareClasses(session.host.arena, read, declared) : read;
-      if (!saved && !declared && !fit.replay && labels === 'class') checkTask(model, loaded.data);
-      const request = createTrainRequest(session.host, fit);
-      const fitted = await fitInMemory<LoadedInput>(session, {
-        ...selectVariant(model, fit, options, loaded.data),
-        params: fit,
-        classRules: fit,
-        hasValidationRows: validation !== undefined,
-        loaded,
-        request,
-        ...(reload &&
-          !declared && {
-            reload: ({ table }) => reload({ table }),
-            readCoded: (_, table) => reload({ table, coded: true, manyCategories: true }),
-          }),
-        async prepare(resolved) {
-          // Training may take hours, and needs the memory.
-          await reload?.release?.();
-          return prepareRows(session, resolved, { fit, labels, validation, request });
-        },
-      });
-      return labels === 'class' && loaded.labelsByTarget
-        ? restoreLabelTypes(fitted, loaded.labelsByTarget)
-        : addLabelTypes(fitted, saved, loaded.classes);
-    },
-  ).catch((thrown: unknown) => {
-    throw applyWording(explainInheritedOptions(thrown, fit.inherited), libraryWording);
-  });
+  return { model, fit, options, saved, labels, validation, roles, input };
 }
 
-/** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
+/** The loaded rows, with the classes that the call has declared, and the variant of the model that suits them. */
+function describeSource(
+  { model, fit, options, saved, labels, validation }: ReturnType<typeof planFit>,
+  { session: { host }, loaded: read, reload }: OpenInput,
+): Source<LoadedInput> {
+  if (saved && fit.classes) placeClasses(read.data.classes, fit.classes);
+  const declared = saved ? undefined : fit.classes;
+  const loaded = declared ? declareClasses(host.arena, read, declared) : read;
+  if (!saved && !declared && !fit.replay && labels === 'class') checkTask(model, loaded.data);
+  return {
+    request: createTrainRequest(host, fit),
+    ...selectVariant(model, fit, options, loaded.data),
+    params: fit,
+    classRules: fit,
+    hasValidationRows: validation !== undefined,
+    loaded,
+    ...(reload &&
+      !declared && {
+        reload: ({ table }) => reload({ table }),
+        readCoded: (_, table) => reload({ table, coded: true, manyCategories: true }),
+      }),
+  };
+}
+
+/**
+ * The caller may change its arrays as soon as this returns. So every `await` up to `openCachedInput`, which captures the rows
+ * itself, follows a copy.
+ * @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires
+ */
 export async function fitRows(
   learner: Learner | Chooser,
   params: ClassFitOptions,
-  input: FitInput,
+  given: FitInput,
   labels: Labelling,
 ): Promise<Fitted> {
   // A stream may lose rows if nobody listens to it at once.
-  const earlier = findEarlierReading(params.checkpoint, !isStream(input.X));
-  if (!isPromise(earlier)) return loadAndFit(learner, params, input, labels, earlier);
-  const captured = {
-    ...captureInput(input, params),
-    validation: input.validation && captureInput(input.validation, params),
-    roles: captureRowOptions(input.roles ?? {}),
-  };
-  return loadAndFit(learner, captureRowOptions(params), captured, labels, await earlier);
+  let earlier = findEarlierReading(params.checkpoint, !isStream(given.X));
+  if (isPromise(earlier)) {
+    given = {
+      ...captureInput(given, params),
+      validation: given.validation && captureInput(given.validation, params),
+      roles: captureRowOptions(given.roles ?? {}),
+    };
+    params = captureRowOptions(params);
+    earlier = await earlier;
+  }
+  const plan = planFit(learner, params, given, { labels, earlier });
+  const { model, fit, options, roles } = plan;
+  // Groups and times take much longer to parse than to copy.
+  const isSlow =
+    (roles?.groups ?? roles?.time) !== undefined &&
+    ![plan.input.X, roles!.groups, roles!.time].every(isShort);
+  const input = isSlow ? captureInput(plan.input, fit) : plan.input;
+  const planning = planLoading(model, plan, {
+    ...input,
+    roles: isSlow ? captureRowOptions(roles!) : roles,
+  });
+  const { values, loadOptions } = isSlow
+    ? await runCooperatively(planning, fit.signal)
+    : runToCompletion(planning);
+
+  const exits = new ExitStack();
+  exits.defer((failure) => {
+    if (failure)
+      throw applyWording(explainInheritedOptions(failure.thrown, fit.inherited), libraryWording);
+  });
+  try {
+    const call = createFitCall(fit, options);
+    const opened = (await openCachedInput(
+      exits,
+      call,
+      { ...input, values },
+      { ...earlier, ...loadOptions },
+    ))!;
+    const source = describeSource(plan, opened);
+    const resolved = await resolveInMemory(exits, opened.session, source);
+    // Training may take hours, and needs the memory.
+    await opened.reload?.release?.();
+    const rows = await prepareRows(resolved, plan);
+    const result = await trainInMemory(exits, rows.training);
+    const fitted = await completeRows(opened.session, rows, result);
+    const { labelsByTarget, classes } = source.loaded;
+    return labels === 'class' && labelsByTarget
+      ? restoreLabelTypes(fitted, labelsByTarget)
+      : addLabelTypes(fitted, plan.saved, classes);
+  } catch (thrown) {
+    throw exits.fail(thrown);
+  } finally {
+    await exits.close();
+  }
 }

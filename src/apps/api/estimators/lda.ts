@@ -6,16 +6,16 @@
 import { assert } from '../../../base/assert.ts';
 import { lda } from '../../../models/topics/lda/model.ts';
 import { listSavedTopics, type TopicFacts } from '../../../models/topics/lda/saved.ts';
-import type { Session, TrainedModel, TrainOutcome } from '../../../models/core/model.ts';
+import type { Session, TrainedModel } from '../../../models/core/model.ts';
 import { createEstimatorClass, type BuiltInEstimator } from './estimator-class.ts';
 import {
-  runOnSharedHost,
+  takeSession,
   resolveModelOptions,
   predictionOptions,
   type CommonOptions,
   type FitOptions,
 } from './estimator.ts';
-import { fitInMemory } from './fit-in-memory.ts';
+import { resolveInMemory, trainInMemory } from './fit-in-memory.ts';
 import {
   copyParams,
   getEstimator,
@@ -53,6 +53,7 @@ import { applyReplay } from '../options/replay.ts';
 import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
+import { withExitStack } from '../../../base/exit-stack.ts';
 
 /** Options of `LatentDirichletAllocation`. */
 export type LatentDirichletAllocationOptions = Omit<CommonOptions, 'table' | 'tol'> &
@@ -231,24 +232,21 @@ async function fitLda(
   const { stopWords, minDf, maxDf, minLength, phrases } = fit;
   const options = resolveModelOptions(lda, fit);
   const words = { stopWords, minDf, maxDf, minLength, phrases };
-  return runOnSharedHost('fit', fit, undefined, async (host, session) => {
+  return withExitStack(async (exits) => {
+    const session = await takeSession(exits, 'fit', fit);
     const saved = findWarmStart(fit, lda.name);
     const batch = saved && { like: extractPreprocessing('corpus', saved), extend: true };
-    const data = await loadTexts(host, texts, { ...words, ...batch, signal: session.signal });
-    let topics: readonly Topic[] = [];
-    const complete = async (_: Fitted, { trained }: TrainOutcome) => {
-      topics = await listTopics(session, trained);
-      return {};
-    };
-    const prepare = () => Promise.resolve({ complete });
-    const fitted = await fitInMemory(session, {
-      model: lda,
-      params: fit,
-      options,
-      loaded: { data },
-      prepare,
+    const data = await loadTexts(session.host, texts, {
+      ...words,
+      ...batch,
+      signal: session.signal,
     });
-    return new TopicModel(fitted, topics, fit);
+    const source = { model: lda, params: fit, options, loaded: { data } };
+    const { fitted, trained } = await trainInMemory(
+      exits,
+      await resolveInMemory(exits, session, source),
+    );
+    return new TopicModel(fitted, await listTopics(session, trained), fit);
   });
 }
 

@@ -49,8 +49,8 @@ import {
   saveFitted,
   type Fitted,
 } from './fitted.ts';
-import { withCachedInput } from '../inputs/input-cache.ts';
-import { withInputOnHost, type InputData, type InputOptions } from '../inputs/input-data.ts';
+import { withInputOnHost } from '../inputs/input-cache.ts';
+import { type InputData, type InputOptions } from '../inputs/input-data.ts';
 import {
   isImageFile,
   withImageOnHost,
@@ -502,7 +502,7 @@ export class Predictor<P> {
       };
     const encoded =
       isInline && !inputOptions.check && (this.#encodeBatch ??= createBatchEncoder(like))(input.X);
-    return withCachedInput(
+    return withInputOnHost(
       call,
       encoded ? { ...input, X: encoded } : input,
       { ...inputOptions, ...spilling, labels, like, coded: this.#model.coded === true },

@@ -5,6 +5,7 @@ import { applyWording, SystemError } from '../../../base/errors.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { libraryWording } from '../options/option-names.ts';
 import { onAbort, createAbortError } from '../../../base/abort.ts';
+import { withExitStack, type ExitStack } from '../../../base/exit-stack.ts';
 
 /** Calls a user callback, and catches its errors. */
 export type SafeCall = (callback: () => unknown) => void;
@@ -18,15 +19,12 @@ function addAbortCause(thrown: unknown, signal: AbortSignal | undefined): unknow
   return Object.defineProperty(thrown, 'cause', { value, writable: true, configurable: true });
 }
 
-/**
- * Runs `body` with a signal that fires when `signal` does or when a callback fails.
- * @throws the error of the first callback that threw or rejected; else the error of `body`
- */
-export async function withCallbacks<T>(
+/** Returns a signal that fires when `signal` does or when a callback fails. The job then ends with the first callback's error. */
+export function guardCallbacks(
+  exits: ExitStack,
   signal: AbortSignal | undefined,
-  body: (signal: AbortSignal, call: SafeCall) => Promise<T>,
   wording = libraryWording,
-): Promise<T> {
+): { readonly signal: AbortSignal; readonly call: SafeCall } {
   if (signal) requireType('signal', signal, optionTypes.signal);
   const stop = new AbortController();
   const stopListening = onAbort(signal, () => stop.abort(signal!.reason));
@@ -50,17 +48,24 @@ export async function withCallbacks<T>(
       fail(error);
     }
   };
-  try {
-    const result = await body(stop.signal, call);
-    if (errors.length === 0) return result;
-  } catch (error) {
-    if (errors.length === 0) throw applyWording(addAbortCause(error, signal), wording);
-  } finally {
+  exits.defer((failure) => {
     finished = true;
     stopListening();
-  }
-  throw errors[0];
+    if (errors.length > 0) throw errors[0];
+    if (failure) throw applyWording(addAbortCause(failure.thrown, signal), wording);
+  });
+  return { signal: stop.signal, call };
 }
+
+export const withCallbacks = <T>(
+  signal: AbortSignal | undefined,
+  body: (signal: AbortSignal, call: SafeCall) => Promise<T>,
+  wording = libraryWording,
+): Promise<T> =>
+  withExitStack((exits) => {
+    const guard = guardCallbacks(exits, signal, wording);
+    return body(guard.signal, guard.call);
+  });
 
 /** Calls a callback of the options, if they have it, as their method. @throws ERR_CONFIG if it is no function */
 export function callOption<Name extends string, Argument>(

@@ -1,6 +1,11 @@
 // A queue for the processor cores: jobs start in order of arrival, as long as there are free cores for their
 // threads. A job with more threads than there are cores runs alone.
 import { SystemError } from '../../../base/errors.ts';
+import { isPromise } from '../../../base/built-ins.ts';
+
+/** Calls `next` at once, unless `value` is a promise. */
+export const whenReady = <T, U>(value: T | Promise<T>, next: (value: T) => U | Promise<U>) =>
+  isPromise(value) ? value.then(next) : next(value);
 
 type CoreQueue = {
   /**

@@ -6,6 +6,11 @@ import type { KernelVariant } from '../../../engine/memory/kernels.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
 import { createCoreQueue } from './core-queue.ts';
 import { nextTurn } from '../../../base/next-turn.ts';
+import type { ExitStack } from '../../../base/exit-stack.ts';
+
+/** Only these errors are known to leave a host intact. */
+const isInvalidInput = (error: unknown) =>
+  error instanceof SystemError && ['ERR_CONFIG', 'ERR_DATA'].includes(error.code);
 
 /** Jobs take turns. `idleMs`: how long an idle host is kept. */
 export function createInlinePool(idleMs: number) {
@@ -18,30 +23,22 @@ export function createInlinePool(idleMs: number) {
     return createInlineHost({ threads: 1, loaders: 1, variant });
   };
   return {
-    async use<T>(
-      variant: KernelVariant,
-      signal: AbortSignal,
-      body: (host: JobHost) => Promise<T>,
-    ): Promise<T> {
+    async take(exits: ExitStack, variant: KernelVariant, signal: AbortSignal): Promise<JobHost> {
       await queue.take(1, signal);
-      try {
-        // Otherwise a loop of predictions would starve timers and I/O.
-        await nextTurn();
-        const host = idle.get(variant) ?? (await createHost(variant));
-        idle.set(variant, host);
-        return await body(host)
-          .catch((error: unknown) => {
-            // Only invalid input is known to leave the host intact.
-            if (!(error instanceof SystemError && ['ERR_CONFIG', 'ERR_DATA'].includes(error.code)))
-              idle.delete(variant);
-            throw error;
-          })
-          .finally(() => host.arena.release(host.arena.layout.arenaAt));
-      } finally {
+      exits.defer(() => {
         clearTimeout(timer);
         timer = setTimeout(() => idle.clear(), idleMs).unref();
         queue.end(1);
-      }
+      });
+      // Otherwise a loop of predictions would starve timers and I/O.
+      await nextTurn();
+      const host = idle.get(variant) ?? (await createHost(variant));
+      idle.set(variant, host);
+      exits.defer((failure) => {
+        if (failure && !isInvalidInput(failure.thrown)) idle.delete(variant);
+        host.arena.release(host.arena.layout.arenaAt);
+      });
+      return host;
     },
     async close(): Promise<void> {
       await queue.drained();

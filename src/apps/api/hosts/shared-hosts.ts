@@ -8,7 +8,8 @@ import { usableCores } from '../../../base/cores.ts';
 import { limitThreadsByMemory } from '../../../base/threads.ts';
 import { chooseVariant } from '../../../engine/memory/kernels.ts';
 import { Host, type JobHost } from '../../../engine/supervisor/host.ts';
-import { createCoreQueue } from './core-queue.ts';
+import type { ExitStack } from '../../../base/exit-stack.ts';
+import { createCoreQueue, whenReady } from './core-queue.ts';
 import { createInlinePool } from './inline-pool.ts';
 
 type HostRequest = {
@@ -29,14 +30,11 @@ export type HostPool = {
   /** Maximum number of rows for a fit. Absent if there is no limit. */
   readonly rowsMax?: number;
   /**
-   * Runs `body` when its turn comes, synchronously if no other job is ahead. Its host is emptied afterwards.
+   * A host for a job, when its turn comes. It is emptied on exit. If no other job is ahead, the result is no promise: the job
+   * can then copy the caller's arrays straight into the host.
    * @throws ERR_ABORTED when `signal` fires before that; ERR_CONFIG for an invalid number of threads
    */
-  use<T>(
-    request: HostRequest,
-    signal: AbortSignal,
-    body: (host: JobHost) => Promise<T>,
-  ): Promise<T>;
+  take(exits: ExitStack, request: HostRequest, signal: AbortSignal): JobHost | Promise<JobHost>;
   /** Ends all threads when all pending jobs have finished. Later jobs start new ones. */
   close(): Promise<void>;
 };
@@ -139,25 +137,19 @@ export function createHostPool({
   };
 
   return {
-    async use(request, signal, body) {
+    take(exits, request, signal) {
       const threads = limitThreadsByMemory(request.threads, request.memory);
-      if (request.isInline) return inline.use(chooseVariant(request), signal, body);
-      const { take: acquireCores, end: releaseCores } = queues[request.job];
-      const ready = acquireCores(threads, signal);
-      // If no job is ahead, start synchronously, since the caller may change its arrays after the call.
-      if (ready !== undefined) await ready;
-      try {
-        const files = findPackageFiles();
-        if (files !== undefined) await files;
+      if (request.isInline) return inline.take(exits, chooseVariant(request), signal);
+      const queue = queues[request.job];
+      const ready = whenReady(queue.take(threads, signal), () => {
+        exits.defer(() => queue.end(threads));
+        return findPackageFiles();
+      });
+      return whenReady(ready, () => {
         const host = acquire({ ...request, threads });
-        try {
-          return await body(borrowHost(host));
-        } finally {
-          await release(host, request);
-        }
-      } finally {
-        releaseCores(threads);
-      }
+        exits.defer(() => release(host, request));
+        return borrowHost(host);
+      });
     },
     async close() {
       await Promise.all([queues.fit.drained(), queues.predict.drained(), inline.close()]);

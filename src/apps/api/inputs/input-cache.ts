@@ -3,16 +3,20 @@
 import { limits } from '../../../base/limits.ts';
 import type { Preprocessing } from '../../../data/preprocessing.ts';
 import { copyArenaRange, viewArenaRange, type ArenaRange } from '../../../engine/memory/arena.ts';
-import { runOnSharedHost } from '../estimators/estimator.ts';
+import type { Session } from '../../../models/core/model.ts';
+import { takeSession } from '../estimators/estimator.ts';
 import {
   loadInput,
-  withInputOnHost,
+  openInput,
+  type InputCall,
   type InputData,
   type InputOptions,
   type LoadedInput,
+  type OpenInput,
   type Reload,
 } from './input-data.ts';
 import { markCaptured } from './capture-input.ts';
+import { withExitStack } from '../../../base/exit-stack.ts';
 
 type Snapshot = {
   readonly range: ArenaRange;
@@ -74,12 +78,24 @@ function areEqual(list: ArrayLike<number>, other: ArrayLike<number>): boolean {
   return list.length === other.length;
 }
 
-/** `withInputOnHost`, which loads registered rows only once. */
-export const withCachedInput: typeof withInputOnHost = (call, input, inputOptions, body) => {
+function takeSnapshot(
+  { room }: Cache,
+  { session, loaded, reload }: OpenInput,
+  lists: Snapshot['lists'],
+): Snapshot | undefined {
+  const { arena } = session.host;
+  const { at, bytes } = viewArenaRange(arena, arena.layout.arenaAt);
+  if (bytes.length > room.bytes || loaded.data.spill !== undefined) return undefined;
+  room.bytes -= bytes.length;
+  return { range: { at, bytes: bytes.slice() }, loaded, canReload: reload !== undefined, lists };
+}
+
+/** `openInput`, which loads registered rows only once. */
+export const openCachedInput: typeof openInput = async (exits, call, input, inputOptions) => {
   const cache = cachesByRows.get(input.X);
   const isPlain = inputOptions.check === undefined && input.targets === undefined;
   if (cache === undefined || !isPlain || (input.y !== undefined && input.y !== cache.y)) {
-    return withInputOnHost(call, input, inputOptions, body);
+    return openInput(exits, call, input, inputOptions);
   }
   // Snapshots fit only the memory layout of a host with threads.
   const threaded = { ...call.options, isInline: false };
@@ -89,26 +105,32 @@ export const withCachedInput: typeof withInputOnHost = (call, input, inputOption
   const lists = [offsets?.values, ...Object.values(others)].filter((list) => list !== undefined);
   const known = cache.snapshots.get(key);
   if (known !== undefined) {
-    return known.then((snapshot) => {
-      if (!snapshot?.lists.every((list, i) => areEqual(list, lists[i]!)))
-        return withInputOnHost(call, input, inputOptions, body);
-      return runOnSharedHost(call.job, call.options, undefined, (host, session) => {
-        copyArenaRange(snapshot.range, host.arena);
-        const reload: Reload = (changes) =>
-          loadInput(session, input, { ...inputOptions, ...changes });
-        return body(session, snapshot.loaded, snapshot.canReload ? reload : undefined);
-      });
-    });
+    const snapshot = await known;
+    if (!snapshot?.lists.every((list, i) => areEqual(list, lists[i]!)))
+      return openInput(exits, call, input, inputOptions);
+    const session = await takeSession(exits, call.job, call.options);
+    copyArenaRange(snapshot.range, session.host.arena);
+    const reload: Reload = (changes) => loadInput(session, input, { ...inputOptions, ...changes });
+    return { session, loaded: snapshot.loaded, reload: snapshot.canReload ? reload : undefined };
   }
-  let keep: (snapshot?: Snapshot) => void;
-  cache.snapshots.set(key, new Promise((resolve) => (keep = resolve)));
-  return withInputOnHost(call, input, inputOptions, (session, loaded, reload) => {
-    const { arena } = session.host;
-    const { at, bytes } = viewArenaRange(arena, arena.layout.arenaAt);
-    if (bytes.length <= cache.room.bytes && loaded.data.spill === undefined) {
-      cache.room.bytes -= bytes.length;
-      keep({ range: { at, bytes: bytes.slice() }, loaded, canReload: reload !== undefined, lists });
-    } else keep();
-    return body(session, loaded, reload);
-  }).finally(() => keep());
+  const opening = openInput(exits, call, input, inputOptions);
+  const copying = opening.then((opened) => opened && takeSnapshot(cache, opened, lists));
+  cache.snapshots.set(
+    key,
+    copying.catch(() => undefined),
+  );
+  await copying;
+  return opening;
 };
+
+/** Runs `body` on the data of a call. */
+export const withInputOnHost = <T>(
+  call: InputCall<T>,
+  input: InputData,
+  inputOptions: InputOptions,
+  body: (session: Session, loaded: LoadedInput) => Promise<T>,
+): Promise<T> =>
+  withExitStack(async (exits) => {
+    const opened = await openCachedInput(exits, call, input, inputOptions);
+    return opened ? body(opened.session, opened.loaded) : call.ifEmpty!;
+  });

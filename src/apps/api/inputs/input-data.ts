@@ -3,18 +3,13 @@
 //   a table, in any form ─▶ typed batches, begun at once ─┐ table-input.ts
 //   rows of numbers ──────────────────────────────────────┤ matrix-input.ts
 //                                              job start  └─▶ Samples in the arena
+import type { ExitStack } from '../../../base/exit-stack.ts';
 import { limits } from '../../../base/limits.ts';
 import { importSpillRules } from '../../../jobs/read/input.ts';
 import type { Session } from '../../../models/core/model.ts';
-import { runOnSharedHost } from '../estimators/estimator.ts';
+import { takeSession } from '../estimators/estimator.ts';
 import type { InputData, InputOptions, LoadedInput, Reload } from './input-types.ts';
-import {
-  isSmall,
-  loadMatrix,
-  prepareMatrix,
-  watchInput,
-  type MatrixInput,
-} from './matrix-input.ts';
+import { isSmall, loadMatrix, prepareMatrix, watchInput } from './matrix-input.ts';
 import { stageMatrix } from './matrix-copy.ts';
 import {
   copyMatrix,
@@ -26,16 +21,21 @@ import {
 } from './matrix.ts';
 import { isMatrix } from './rows.ts';
 import { checkRowLimit, collectInput, hasDisk, loadCollected, type Call } from './table-input.ts';
-import type { CollectedTable } from '../tables/collect.ts';
 import { finishMatrix } from './apply-row-values.ts';
 import { canCaptureInHost, captureInput } from './capture-input.ts';
 import { emitWarning } from '../options/emit-warning.ts';
 import { checkSignal } from '../options/abort-options.ts';
 import { isSplitPart } from './split-parts.ts';
+import { isPromise } from '../../../base/built-ins.ts';
 
 export type { InputData, InputOptions, LoadedInput, Reload };
 
-type Body<T> = (session: Session, loaded: LoadedInput, reload?: Reload) => Promise<T>;
+/** The data of a call, in the host of its job. */
+export type OpenInput = {
+  readonly session: Session;
+  readonly loaded: LoadedInput;
+  readonly reload?: Reload | undefined;
+};
 
 /** The DataTables of LibSVM files, each with the function that turns it into a sparse matrix. */
 export const sparseTables = new WeakMap<
@@ -63,111 +63,101 @@ export async function loadInput(
   return loadCollected(session, table, inputOptions).finally(() => table.close());
 }
 
-/** Runs `body`, and then removes the spill file of the loaded rows, if they have one. */
-async function withLoaded<T>(session: Session, { data }: LoadedInput, body: () => Promise<T>) {
-  if (data.spill === undefined) return body();
-  return (await importSpillRules()).withSpillCleanup(data, session.warn, body);
+function deferSpillRemoval(exits: ExitStack, { warn }: Session, { data }: LoadedInput): void {
+  if (data.spill) exits.defer(async () => (await importSpillRules()).removeSpill(data, warn));
 }
 
 /** A matrix of up to this share of the memory is captured in the host. A larger one is likely to spill. */
 const stagedShare = 0.75;
 
-function withMatrixOnHost<T>(
+async function openMatrix(
+  exits: ExitStack,
   { job, options }: Call,
   input: InputData,
   inputOptions: InputOptions,
-  body: Body<T>,
-) {
+): Promise<OpenInput> {
   const X = input.X as Numbers;
   const capacity = Math.min(options.memory ?? Infinity, limits.memoryBytes);
-  // A job that starts at once captures this matrix in its host.
-  let isUncaptured =
+  const mayStage =
     canCaptureInHost(X, options) && 4 * countStoredNumbers(X) <= stagedShare * capacity;
-  let matrix: MatrixInput | undefined = prepareMatrix(
-    isUncaptured ? { ...captureInput({ ...input, X: [] }), X } : captureInput(input, options),
+  let matrix = prepareMatrix(
+    mayStage ? { ...captureInput({ ...input, X: [] }), X } : captureInput(input, options),
     inputOptions,
   );
   if (job === 'fit') checkRowLimit(countMatrixRows(matrix.X));
   const { createSpillPolicy: _policy, ...inMemory } = inputOptions;
   const maySpill = hasDisk() && (options.memory !== undefined || !isSmall(matrix));
   const checkUnchanged = options.copy === false ? watchInput(matrix) : undefined;
-  const result = runOnSharedHost(job, options, undefined, async ({ arena }, session) => {
-    if (isUncaptured)
-      matrix = { ...matrix!, ...stageMatrix(arena, matrix!.X as FlatMatrix | SparseMatrix) };
-    isUncaptured = false;
-    const loaded = await loadMatrix(session, matrix!, maySpill ? inputOptions : inMemory);
-    // Training may take hours, and needs the memory of the copy.
-    matrix = undefined;
-    return withLoaded(session, loaded, async () => {
-      checkUnchanged?.();
-      return body(
-        session,
-        await finishMatrix(session, loaded, {
-          ...inputOptions,
-          values: input.values,
-          base: input.base,
-        }),
-      );
-    });
-  });
-  if (isUncaptured) matrix = { ...matrix, X: copyMatrix(matrix.X) };
-  isUncaptured = false;
-  return result;
+  let session = takeSession(exits, job, options);
+  if (isPromise(session)) {
+    try {
+      if (mayStage) matrix = { ...matrix, X: copyMatrix(matrix.X) };
+    } finally {
+      // Even without memory for the copy, the job gets its host, and must give it back.
+      session = await session;
+    }
+  } else if (mayStage) {
+    matrix = {
+      ...matrix,
+      ...stageMatrix(session.host.arena, matrix.X as FlatMatrix | SparseMatrix),
+    };
+  }
+  const loaded = await loadMatrix(session, matrix, maySpill ? inputOptions : inMemory);
+  deferSpillRemoval(exits, session, loaded);
+  checkUnchanged?.();
+  const { values, base } = input;
+  return {
+    session,
+    loaded: await finishMatrix(session, loaded, { ...inputOptions, values, base }),
+  };
 }
 
-/** Queues a job on a table that is being collected. */
-function withTableOnHost<T>(
-  { job, options }: Call,
-  table: Promise<CollectedTable>,
-  inputOptions: InputOptions,
-  body: Body<T>,
-): Promise<T> {
-  return runOnSharedHost(job, options, undefined, async (_, session) => {
-    // The threads start while the rows are read.
-    session.host.wake();
-    const collected = await table;
-    const loaded = await loadCollected(session, collected, inputOptions);
-    const { createSpillPolicy: _policy, ...inMemory } = inputOptions;
-    const reload: Reload = (changes) =>
-      loadCollected(session, collected, { ...inMemory, ...changes });
-    reload.release = () => collected.close();
-    return withLoaded(session, loaded, () => body(session, loaded, reload));
-  });
+async function openTable(
+  exits: ExitStack,
+  call: InputCall,
+  input: InputData,
+  given: InputOptions,
+): Promise<OpenInput | undefined> {
+  const collecting = collectInput(call, captureInput(input, call.options), given);
+  const closable = collecting.catch(() => undefined);
+  exits.defer(async () => (await closable)?.close());
+  // A list takes its place in the queue at once. A stream must not hold threads while it waits: it may need them.
+  if (!Array.isArray(input.X) && (await collecting).rows === 0 && call.ifEmpty !== undefined)
+    return undefined;
+  const options = { ...given, isSplitPart: isSplitPart(input.X) };
+  const session = await takeSession(exits, call.job, call.options);
+  // The threads start while the rows are read.
+  session.host.wake();
+  const collected = await collecting;
+  const loaded = await loadCollected(session, collected, options);
+  deferSpillRemoval(exits, session, loaded);
+  const { createSpillPolicy: _policy, ...inMemory } = options;
+  const reload: Reload = (changes) =>
+    loadCollected(session, collected, { ...inMemory, ...changes });
+  reload.release = () => collected.close();
+  return { session, loaded, reload };
 }
+
+/** With `ifEmpty`, data without rows is no error, and that is the result of the call. */
+export type InputCall<T = unknown> = Call & { readonly ifEmpty?: T };
 
 /**
- * Queues a job on the program's threads, and passes the data to `body` in the job's host. Arrays are captured at the
- * time of the call, and many row objects are read in later turns of the event loop. With `ifEmpty`, a table without rows gives
- * that result, and no error.
+ * Queues a job on the program's threads, and loads the data into its host. Arrays are captured at the time of the call, and
+ * many row objects are read in later turns of the event loop. Undefined if `ifEmpty` applies.
  */
-export async function withInputOnHost<T>(
-  call: Call & { readonly ifEmpty?: T },
-  input: InputData,
-  inputOptions: InputOptions,
-  use: Body<T>,
-): Promise<T> {
-  checkSignal(call.options.signal, input.X);
-  const body: Body<T> = (session, loaded, reload) => {
-    // A fit or a score may leave rows out, and its result does not show that.
-    if (call.job === 'fit' || inputOptions.compared)
-      for (const text of loaded.read.warnings) emitWarning(text);
-    return use(session, loaded, reload);
-  };
-  input = sparseTables.get(input.X)?.(input, inputOptions) ?? input;
+export async function openInput(
+  exits: ExitStack,
+  call: InputCall,
+  given: InputData,
+  options: InputOptions,
+): Promise<OpenInput | undefined> {
+  checkSignal(call.options.signal, given.X);
+  const input = sparseTables.get(given.X)?.(given, options) ?? given;
   const { X } = input;
-  const { ifEmpty } = call;
-  if (isMatrix(X)) {
-    if (ifEmpty !== undefined && countMatrixRows(X) === 0) return ifEmpty;
-    return withMatrixOnHost(call, input, inputOptions, body);
-  }
-  const collecting = collectInput(call, captureInput(input, call.options), inputOptions);
-  const closable = collecting.catch(() => undefined);
-  try {
-    // A list takes its place in the queue at once. A stream must not hold threads while it waits: it may need them.
-    if (!Array.isArray(X) && (await collecting).rows === 0 && ifEmpty !== undefined) return ifEmpty;
-    const options = { ...inputOptions, isSplitPart: isSplitPart(X) };
-    return await withTableOnHost(call, collecting, options, body);
-  } finally {
-    await (await closable)?.close();
-  }
+  if (isMatrix(X) && call.ifEmpty !== undefined && countMatrixRows(X) === 0) return undefined;
+  const opened = await (isMatrix(X) ? openMatrix : openTable)(exits, call, input, options);
+  // A fit or a score may leave rows out, and its result does not show that.
+  if (call.job === 'fit' || options.compared)
+    for (const text of opened?.loaded.read.warnings ?? []) emitWarning(text);
+  return opened;
 }

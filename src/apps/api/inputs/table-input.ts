@@ -116,8 +116,7 @@ async function findKeptRows(
     { ...table, names: [...table.names, rowNumberColumn] },
     { ...options, table: { ...options.table, drop }, group: rowNumberColumn, groupRole: 'number' },
   );
-  if (numbered.spill)
-    await (await importSpillRules()).withSpillCleanup(numbered, warn, () => Promise.resolve());
+  if (numbered.spill) await (await importSpillRules()).removeSpill(numbered, warn);
   host.arena.release(mark);
   return numbered.groups!;
 }

@@ -28,6 +28,7 @@ import { resolveTrainOptions } from './train-option-keys.ts';
 import type { TrainResult } from '../results.ts';
 import { readAbortOptions, addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { toPath } from '../options/paths.ts';
+import { withExitStack } from '../../../base/exit-stack.ts';
 
 type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
 
@@ -65,9 +66,10 @@ async function trainOnThreads(request: TrainCallOptions, { job, hooks }: Run): P
     reproducible: consistency === 'bsp',
     isCustomProgram: importsUserCode(job),
   };
-  return sharedHostPool.use({ ...hostRequest, job: 'fit' }, hooks.signal, (host) =>
-    trainJob(job, { ...hooks, makeHost: () => host }),
-  );
+  return withExitStack(async (exits) => {
+    const host = await sharedHostPool.take(exits, { ...hostRequest, job: 'fit' }, hooks.signal);
+    return trainJob(job, { ...hooks, makeHost: () => host });
+  });
 }
 
 async function trainHere(request: TrainCallOptions, run: Run): Promise<TrainDone> {

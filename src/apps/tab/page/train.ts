@@ -38,6 +38,7 @@ import { findModel } from '../../../models/registry.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
 import type { WorkerMessage, Outcome, Task } from './messages.ts';
 import { encodeTable } from './text.ts';
+import { withExitStack } from '../../../base/exit-stack.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -162,7 +163,8 @@ export async function trainOnTable(task: Task, post: PostMessage): Promise<Outco
   const job = await createJob(task);
   const { signal } = new AbortController();
   const hostRequest = { job: 'fit', threads: 1, reproducible: true } as const;
-  return sharedHostPool.use(hostRequest, signal, async (host) => {
+  return withExitStack(async (exits) => {
+    const host = await sharedHostPool.take(exits, hostRequest, signal);
     const hooks: JobHooks = {
       signal,
       makeHost: () => host,
