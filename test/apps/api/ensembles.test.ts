@@ -320,6 +320,23 @@ test('calibration: the clone of a loaded nested ensemble replays nothing', async
   );
 });
 
+test('ensembles: a loaded one has its splitter, and asks for folds that it cannot store', async () => {
+  const pairs = new P.KFold(2).split(X);
+  const own = { split: () => pairs };
+  for (const cv of [new P.RepeatedKFold({ nSplits: 2, nRepeats: 2, randomState: 5 }), pairs, own]) {
+    const model = await new P.CalibratedClassifierCV(tree(), { cv }).fit(X, flags);
+    const loaded = await P.load(await P.toBytes(await P.load(await P.toBytes(model))));
+    const isStored = cv !== pairs && cv !== own;
+    const error = await loaded
+      .clone()
+      .fit(X, flags)
+      .then(() => '', String);
+    assert.is(/pass them again as cv/.test(error), !isStored, error);
+    const again = await loaded.clone(isStored ? {} : { cv }).fit(X, flags);
+    assert.equal(await again.predictProba(X), await model.predictProba(X));
+  }
+});
+
 test('ensembles: with times, no model learns from later rows', async () => {
   const time = upTo(X.length);
   const calibrated = new P.CalibratedClassifierCV(tree(), { cv: 2 });

@@ -32,6 +32,7 @@ import {
 } from '../options/resolve-options.ts';
 import { keepAcceptedParams, toStoredParams } from '../options/saved-params.ts';
 import type { ThresholdOptions } from '../options/threshold.ts';
+import * as splitters from '../selection/splitters.ts';
 import { openEnsembleModel } from './ensemble-model.ts';
 import {
   applyChanges,
@@ -112,7 +113,21 @@ function describeDecision({ facts }: Fitted, training: Training, params: Thresho
 const describePart = (part: Part | 'drop') =>
   part === 'drop' ? part : isFrozen(part) ? 'fitted' : 'estimator';
 
-/** The options as the card keeps them. Folds that a splitter or a list gives are left out. */
+type StoredFolds = { readonly splitter?: keyof typeof splitters; readonly params?: object };
+
+/** A splitter of the library is a name and its options. A user's splitter is code, and pairs belong to the rows. */
+const describeFolds = ({ constructor: Type, params }: { readonly params?: object }) =>
+  Object.values<unknown>(splitters).includes(Type) ? { splitter: Type.name, params } : {};
+
+const restoreFolds = ({ splitter, params }: StoredFolds) =>
+  splitter && Object.hasOwn(splitters, splitter)
+    ? new (splitters[splitter] as new (params?: object) => object)(params)
+    : {
+        split: () =>
+          throwConfigError('an ensemble does not store your own folds: pass them again as cv'),
+      };
+
+/** The options as the card keeps them. */
 function describeParams({ name, slot }: ParamSpec, params: EnsembleParams) {
   const { estimators, cv, weights } = params;
   const part = slot && (params[slot.name] as Part | undefined);
@@ -120,7 +135,7 @@ function describeParams({ name, slot }: ParamSpec, params: EnsembleParams) {
     ...params,
     estimators: estimators?.map(([member, one]) => [member, describePart(one)]),
     ...(part && { [slot.name]: describePart(part) }),
-    cv: typeof cv === 'object' ? undefined : cv,
+    cv: typeof cv === 'object' && cv !== null ? describeFolds(cv as object) : cv,
     weights: weights ? Array.from(weights as ArrayLike<number>) : undefined,
     positive:
       typeof params['positive'] === 'bigint' ? String(params['positive']) : params['positive'],
@@ -259,5 +274,7 @@ export function restoreEnsembleEstimator(
     stored[slot.name] !== undefined && { [slot.name]: restore(stored[slot.name], models.at(-1)!) };
   const create = (params: object) =>
     new Type({ ...params, ...(estimators && { estimators }), ...single } as never);
-  return create(keepAcceptedParams(stored, create));
+  const { cv } = stored;
+  const folds = cv && typeof cv === 'object' && { cv: restoreFolds(cv) };
+  return create(keepAcceptedParams({ ...stored, ...(folds as object) }, create));
 }

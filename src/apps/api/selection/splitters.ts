@@ -100,17 +100,17 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
 ): SplitterClass<Options> {
   class NamedSplitter implements Splitter {
     readonly nSplits: number;
-    readonly #options: Options;
+    readonly params: Options;
 
     constructor(options?: Options | number, more?: Options) {
       for (const own of [typeof options === 'number' ? undefined : options, more])
         requireOptionsObject(name, own, { nSplits: true, ...keys });
-      this.#options = {
+      this.params = {
         ...(typeof options === 'object' ? options : { nSplits: options }),
         ...more,
       } as Options;
-      rejectUnknownOptions(name, this.#options, { nSplits: true, ...keys });
-      this.nSplits = this.#options.nSplits ?? folds.usual;
+      rejectUnknownOptions(name, this.params, { nSplits: true, ...keys });
+      this.nSplits = this.params.nSplits ?? folds.usual;
       if (!Number.isInteger(this.nSplits) || this.nSplits < folds.min)
         throw configError(
           `nSplits of ${name} must be an integer of at least ${folds.min}`,
@@ -147,7 +147,7 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
       if (groups && !isGrouped)
         warnOnce(`${name} ignores groups: use GroupKFold to keep them intact`, 'UNUSED_OPTION');
       const input = { X, y, groups: isGrouped ? groups : undefined, folds: this.nSplits };
-      return yield* createSplits(input, this.#options);
+      return yield* createSplits(input, this.params);
     }
   }
   return Object.defineProperty(NamedSplitter, 'name', { value: name });
@@ -399,13 +399,14 @@ function defineRepeated(
   const name = `Repeated${Base.name}`;
   class Repeated implements Splitter {
     readonly nSplits: number;
+    readonly params: RepeatedKFoldOptions;
     readonly #repeats: readonly Splitter[];
 
     constructor(options: RepeatedKFoldOptions = {}) {
       if (typeof options !== 'object')
         throw configError(`${name} takes options, as in { nSplits: 5, nRepeats: 3 }`, options);
       rejectUnknownOptions(name, options, { nSplits: true, nRepeats: true, randomState: 'number' });
-      const { nSplits = 5, nRepeats = 10, randomState } = options;
+      const { nSplits = 5, nRepeats = 10, randomState } = (this.params = { ...options });
       checkCount('nRepeats', nRepeats);
       const prng = createPrng(randomState ?? 1);
       this.#repeats = upTo(nRepeats).map(
