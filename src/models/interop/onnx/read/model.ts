@@ -134,6 +134,9 @@ function interpretOutputs(values: readonly Value[]): OutputSpec {
     );
   }
   const classes = label?.kind === 'label' ? label.classes : scores.map((_, k) => String(k));
+  // The sigmoid of a single score, without a label, is a share.
+  if (scores.length === 1 && !label && shares!.transform === 'chance')
+    return { classes: [], scores, how: 'chance' };
   if (classes.length < 2) return throwConfigError('it has only one class');
   if (classes.length !== scores.length) {
     return throwConfigError(`it has ${classes.length} classes and ${scores.length} scores`);
@@ -198,7 +201,7 @@ function readLinearModel(table: readonly TableColumn[], spec: OutputSpec): Impor
 
 /** Maps this reader's output transforms to the `link` names of tree models. */
 const links = {
-  ...({ softmax: 'softmax', chance: 'logistic', apart: 'apart' } as const),
+  ...({ softmax: 'softmax', chance: 'chance', apart: 'apart' } as const),
   ...({ exp: 'exp', softplus: 'softplus', square: 'square', plain: 'sum' } as const),
 };
 
@@ -225,7 +228,7 @@ function readTrees(table: readonly TableColumn[], spec: OutputSpec): ImportedMod
   const isVoted = classes.length > 0 && how === 'plain';
   const second = isVoted || classes.length === 0 ? undefined : findBinaryScore(spec);
   const scores = second === undefined ? spec.scores : [second];
-  if (how === 'chance' && second === undefined)
+  if (how === 'chance' && classes.length > 0 && second === undefined)
     return throwConfigError('its probabilities do not sum to 1');
   const ensemble = findEnsemble(scores)!;
   const columns = planColumns(table, comparedSources(ensemble), true);
