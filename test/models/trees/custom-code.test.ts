@@ -8,6 +8,7 @@ import { sumBy } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
   close,
+  convert,
   crossValScore,
   GradientBoostingClassifier,
   GradientBoostingRegressor,
@@ -118,6 +119,104 @@ test('custom objective: starts at its best constant, or at initialScore', async 
   assert.ok(Math.abs(gradient) < 0.01 * y.length, `the gradient is ${gradient}`);
   assertClose([await predictConstant({ derivatives: squaredError, initialScore: 7 })], [7], 1e-6);
 });
+
+/** A loss of the residual, by its gradient and its Hessian. */
+const ofResidual =
+  (derive: (r: number) => readonly [gradient: number, hessian: number]) =>
+  ({ labels, scores, weights, gradients, hessians }: ObjectiveBatch) =>
+    labels.forEach((label, i) => {
+      [gradients[i], hessians[i]] = derive(scores[i]! - label).map((x) => x * weights[i]!) as [
+        0,
+        0,
+      ];
+    });
+
+const pinball = (quantile: number) => ofResidual((r) => [Number(r > 0) - quantile, 1]);
+
+const robustObjectives: Record<string, NonNullable<GradientBoostingOptions['objective']>> = {
+  absolute: ofResidual((r) => [Math.sign(r), 1]),
+  'pseudo-Huber': ofResidual((r) => [r / Math.hypot(1, r), Math.hypot(1, r) ** -3]),
+  'log-cosh': ofResidual((r) => [Math.tanh(r), 1 - Math.tanh(r) ** 2]),
+  Fair: ofResidual((r) => [r / (1 + Math.abs(r)), (1 + Math.abs(r)) ** -2]),
+  'a tiny multiple of the square': ofResidual((r) => [1e-9 * r, 1e-9]),
+  'squared log': ({ labels, scores, weights, gradients, hessians }) =>
+    labels.forEach((label, i) => {
+      const [r, s] = [Math.log1p(scores[i]!) - Math.log1p(label), 1 + scores[i]!];
+      [gradients[i], hessians[i]] = [(weights[i]! * r) / s, (weights[i]! * (1 - r)) / s ** 2];
+    }),
+  Poisson: { link: 'log', derivatives: poisson },
+  'absolute, of a log link': {
+    link: 'log',
+    derivatives({ labels, scores, weights, gradients, hessians }) {
+      hessians.set(weights);
+      const means = scores.map(Math.exp);
+      means.forEach(
+        (mean, i) => (gradients[i] = weights[i]! * mean * Math.sign(mean - labels[i]!)),
+      );
+    },
+  },
+};
+
+test('custom objective: is as good as the built-in loss at any scale of the target', async () => {
+  const sampleWeight = y.map((_, i) => 1 + (i % 3));
+  const measure = async (scale: number, options: GradientBoostingOptions) => {
+    const scaled = y.map((label) => scale * label);
+    const fit = (more: GradientBoostingOptions) =>
+      regressor({ nEstimators: 10, learningRate: 0.3, ...options, ...more }).fit(X, scaled, {
+        sampleWeight,
+      });
+    const predicted = await (await fit({ warmStart: await fit({}) })).predict(laterX);
+    return meanAbsoluteError(
+      laterY,
+      predicted.map((value) => value / scale),
+    );
+  };
+  const builtIn = await measure(1, { loss: 'absolute_error' });
+  for (const [name, objective] of Object.entries(robustObjectives))
+    for (const scale of [1e-7, 1, 3e4]) {
+      const error = await measure(scale, { objective });
+      assert.ok(error < 1.1 * builtIn, `${name} at ${scale}: ${error} against ${builtIn}`);
+    }
+});
+
+test('custom objective: a Hessian that vanishes in some rows throws none far beyond its label', async () => {
+  const prices = y.map((label) => 10 * Math.exp(2 * label));
+  const model = await regressor({ objective: robustObjectives['squared log']! }).fit(X, prices);
+  assert.ok(Math.min(...(await model.predict(X))) > Math.min(...prices));
+});
+
+test('custom objective: starts at the quantile of skewed amounts, with few zeros or many', async () => {
+  for (const [scale, zeroBelow, quantile] of [
+    [1e4, 0, 0.9],
+    [1e-6, 0, 0.1],
+    [1e9, 3.3, 0.8],
+  ] as const) {
+    const amounts = y.map((label) => (label < zeroBelow ? 0 : scale * Math.exp(2 * label)));
+    const options = { objective: pinball(quantile), nEstimators: 1, learningRate: 1e-9 };
+    const start = (await regressor(options).fit(X, amounts)).predictOne(X[0]!);
+    assertClose([amounts.filter((one) => one <= start).length / y.length], [quantile], 0.02);
+  }
+});
+
+test('custom objective: a regressor with a logit link returns from ONNX', () =>
+  withFolder(async (folder) => {
+    const objective = { link: 'logit', derivatives: logLoss } as const;
+    const model = await regressor({ objective }).fit(
+      X,
+      y.map((label) => label / 5),
+    );
+    const [saved, file, imported] = ['model', 'model.onnx', 'back'].map((name) =>
+      join(folder, name),
+    );
+    await model.save(saved!);
+    await convert(saved!, file!);
+    await convert(file!, imported!);
+    assertClose(
+      (await (await load(imported!)).predict(X)) as number[],
+      await model.predict(X),
+      1e-5,
+    );
+  }));
 
 test('custom objective: early stopping follows the change of its own loss', async () => {
   const options = {

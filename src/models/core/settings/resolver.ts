@@ -9,6 +9,8 @@ import type { Setting, SettingMap } from './settings.ts';
 export type Resolver<Chosen> = {
   /** The values that the user or replayed settings have fixed. `auto` fixes nothing. */
   readonly fixed: Partial<Chosen>;
+  /** True if the value is the user's, now or in the training that is replayed. */
+  readonly isGiven: (name: keyof Chosen & string) => boolean;
   /** Takes the values of the rule `by` for those settings that are open. Returns the values that are in effect. */
   applyRule<Name extends keyof Chosen>(by: string, values: Pick<Chosen, Name>): Pick<Chosen, Name>;
   /** Takes the winner of the trial `by`, in place of what rules have chosen. None of its settings may be fixed. */
@@ -36,6 +38,7 @@ export function createResolver<Chosen>(
   const chosen: Record<string, Setting> = {};
   const resolver: Resolver<Chosen> = {
     fixed,
+    isGiven: (name) => name in fixed && replayed[name]?.by === undefined,
     applyRule(by, values) {
       for (const [name, computed] of Object.entries(values as Record<string, Setting['value']>)) {
         if (name in fixed) continue;

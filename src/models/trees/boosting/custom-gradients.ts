@@ -5,6 +5,9 @@
 // and after it, by the trapezoidal rule:
 //
 //   Δ loss = Σ_i ½ (g_i + g'_i) (s'_i − s_i)
+//
+// A loss with little curvature has Hessians that say nothing about the distance r to the label. They are then replaced by the
+// secant |g| / max(|r|, floor), as in iteratively reweighted least squares, which gives steps in the unit of the target.
 import { SystemError } from '../../../base/errors.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { Steps } from '../../../base/steps.ts';
@@ -13,15 +16,17 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import { isHeldOut, type HoldoutRule } from '../../core/holdout/inner-splits.ts';
 import type { ObjectiveBatch } from '../../core/options/custom-objective.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
+import { hasTargetUnit, maxLogStep } from './loss.ts';
+import type { Secant } from './phases.ts';
 import { callUserCode, type Objective } from './user-code.ts';
 import type { BoostOptions } from './worker-group.ts';
 
 /**
  * The cells of a partition in `objectiveSums`. `squares`: Σ g² / w. `fault`: 1 + the first row with a result that is not
- * finite, counted over all hosts; then its position in the source, label, score, gradient and Hessian. `byOutput`: Σ g and
- * Σ h of each output.
+ * finite, counted over all hosts; then its position in the source, label, score, gradient and Hessian. `residuals`: see
+ * `fitHessians`. `byOutput`: Σ g and Σ h of each output.
  */
-export const objectiveCell = { squares: 0, fault: 1, byOutput: 7 } as const;
+export const objectiveCell = { squares: 0, fault: 1, residuals: 7, byOutput: 11 } as const;
 export const countObjectiveCells = (outputs: number): number =>
   objectiveCell.byOutput + 2 * outputs;
 
@@ -37,7 +42,12 @@ type Part = Range & Readonly<Record<'sums' | 'extras', number>>;
 /** `scores`, `gradients`, `previous` and `work` are addresses. */
 export type ObjectiveCall = Readonly<
   Record<'turn' | 'offset' | 'scores' | 'gradients' | 'previous' | 'work', number>
-> & { readonly kind: 'objective'; readonly parts: readonly Part[]; readonly draws: HoldoutRule };
+> & {
+  readonly kind: 'objective';
+  readonly parts: readonly Part[];
+  readonly draws: HoldoutRule;
+  readonly secant: Secant | undefined;
+};
 
 type Context = {
   readonly arena: Arena;
@@ -169,6 +179,35 @@ function storeResults(views: ReturnType<typeof viewOutput>) {
   return { change, weight, heldChange, heldWeight, size, peak, squares, G, H, check };
 }
 
+/** Sums w, h |r|, w √|r|, and |g| where it points away from the label. Then applies the secant. */
+function fitHessians({ arena, data, options }: Context, call: ObjectiveCall, block: Part & Arrays) {
+  const [{ f32, f64 }, { first, gradients, hessians }, { secant, draws }] = [arena, block, call];
+  const [isLog, at] = [
+    options.loss.custom!.link === 'exp',
+    block.extras / 8 + objectiveCell.residuals,
+  ];
+  // Outliers must not raise the floor.
+  const largest = isLog ? maxLogStep : (data.labelScale ?? 1);
+  for (let i = 0, row = first; i < gradients.length; i++, row++) {
+    const w = options.weights === 0 ? 1 : f32[options.weights / 4 + row]!;
+    if (!(w > 0) || (draws.held !== 0 && isHeldOut(arena, draws, row))) continue;
+    const [label, size] = [f32[options.labels / 4 + row]!, Math.abs(gradients[i]!)];
+    const score = Math.fround(f32[call.scores / 4 + row]! + call.offset);
+    const r = score - (isLog ? Math.log(Math.max(label, 0)) : label);
+    const capped = Math.min(Math.abs(r), largest);
+    const distance = isLog ? capped : Math.abs(r);
+    f64[at]! += w;
+    f64[at + 1]! += Math.max(hessians[i]!, 0) * distance;
+    f64[at + 2]! += w * Math.sqrt(capped);
+    if (gradients[i]! * r < 0) f64[at + 3]! += size;
+    if (secant === undefined) continue;
+    const slope = size / Math.max(distance, secant.floor);
+    // Other Hessians may still vanish in some rows. Only a log link has a bound on its steps.
+    if (secant.replaces) hessians[i] = slope;
+    else if (!isLog) hessians[i] = Math.max(hessians[i]!, slope / 2);
+  }
+}
+
 /** Stores output `k` of a block, and adds it to the sums of its partition. Returns false if a result is not finite. */
 function storeOutput(ctx: Context, call: ObjectiveCall, block: Part & Arrays, k: number): boolean {
   const { change, weight, heldChange, heldWeight, size, peak, squares, G, H, check } = storeResults(
@@ -216,6 +255,7 @@ export function* computeDerivatives(
       const arrays = copyBlock(ctx, call, rows);
       callObjective(ctx, objective, arrays, call.turn);
       const block = { ...part, ...rows, ...arrays };
+      if (hasTargetUnit(ctx.options.loss)) fitHessians(ctx, call, block);
       let isFinite = true;
       for (let k = 0; k < outputs; k++) isFinite &&= storeOutput(ctx, call, block, k);
       yield;

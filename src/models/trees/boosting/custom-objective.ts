@@ -3,8 +3,9 @@ import { SystemError } from '../../../base/errors.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { viewRecord } from '../../core/solver/buffers.ts';
-import type { BoostScheduler } from './buffers.ts';
+import { sumCells, type BoostScheduler } from './buffers.ts';
 import { countObjectiveCells, objectiveCell } from './custom-gradients.ts';
+import type { Secant } from './phases.ts';
 
 const listPartitionCells = ({ partitions, options, buffers }: BoostScheduler) =>
   upTo(partitions).map((p) =>
@@ -24,6 +25,25 @@ export function readObjectiveSums(ctx: BoostScheduler) {
     upTo(ctx.options.outputs).map((k) => add(objectiveCell.byOutput + 2 * k + i)),
   );
   return { gradients, hessians, noise: add(objectiveCell.squares) / (sumBy(hessians) || 1) };
+}
+
+/** Hessians suit the residuals if a Newton step goes about the way to the label, within this factor. */
+const maxStepError = 4;
+
+/** After a call: the secant of the next one, whose floor is a typical residual. None if the minimum of the loss is not at the label. */
+export function chooseSecant(ctx: BoostScheduler): Secant | undefined {
+  const add = (cell: number) => sumBy(listPartitionCells(ctx), (cells) => cells[cell]!);
+  const [weight = 0, reach = 0, roots = 0, away = 0] = upTo(4).map((i) =>
+    add(objectiveCell.residuals + i),
+  );
+  const size = sumBy(
+    upTo(ctx.partitions),
+    (p) => ctx.buffers.sums[p * sumCells(ctx.data as Samples) + 4]!,
+  );
+  const isSuited = reach <= maxStepError * size && size <= maxStepError * reach;
+  return roots > 0 && away < size / 1000
+    ? { floor: (roots / weight) ** 2, replaces: !isSuited }
+    : undefined;
 }
 
 function nameRow(
@@ -61,16 +81,14 @@ export function checkDerivatives(ctx: BoostScheduler, turn: number): void {
 const maxProbes = 30;
 
 /**
- * The constant scores with the lowest loss, by Newton's method. A step is shortened until it shrinks the gradient.
- * `evaluate` calls the objective with the given scores.
+ * The constant scores with the lowest loss, by Newton's method. A step is shortened until the gradient does not grow.
+ * `evaluate` calls the objective with the given scores; its last call had `start`.
  */
 export function* searchInitialScores<Work, Reply>(
   ctx: BoostScheduler,
   start: readonly number[],
   evaluate: (scores: readonly number[]) => Generator<Work, void, Reply>,
 ): Generator<Work, readonly number[], Reply> {
-  yield* evaluate(start);
-  checkDerivatives(ctx, 0);
   let best = { scores: start, ...readObjectiveSums(ctx) };
   for (let probe = 0, share = 1; probe < maxProbes; probe++) {
     const { gradients, hessians, noise } = best;
@@ -83,7 +101,7 @@ export function* searchInitialScores<Work, Reply>(
     const isBetter =
       !findFault(ctx) &&
       sumBy(next.hessians) > 0 &&
-      Math.hypot(...next.gradients) < Math.hypot(...gradients);
+      Math.hypot(...next.gradients) <= Math.hypot(...gradients);
     if (isBetter) best = next;
     share = isBetter ? Math.min(1, 2 * share) : share / 4;
   }

@@ -21,6 +21,7 @@ import { growerBytes, type BoostContext, type BoostWorker, type GroupContext } f
 import { planCapacity, planTasks, type Capacity } from './grower-plan.ts';
 import { initGrower } from './grower-state.ts';
 import { countSearchersBefore, listHostColumns } from './layout.ts';
+import { describeLimits } from './loss.ts';
 import type { RoundParams } from './phases.ts';
 import type { BoostOptions } from './worker-group.ts';
 
@@ -72,6 +73,7 @@ function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host,
     const { kind, shape } = options.loss;
     const delta = kind === 'huber' ? (round.delta ?? shape) : 0;
     grower.set({
+      ...describeLimits(options.loss, options, round),
       gradientUnit: 1 / scales[0],
       hessianUnit: 1 / scales[1],
       noise,

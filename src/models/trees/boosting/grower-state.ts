@@ -22,7 +22,7 @@ import type { GroupContext } from './buffers.ts';
 import { countDenseColumns } from './grower-plan.ts';
 import type { Capacity, planTasks } from './grower-plan.ts';
 import { countSearchersBefore, histogramBytes, listHostColumns } from './layout.ts';
-import { countLeafCounters, getCategorySmoothing, getMaxLeafValue, getMinGain } from './loss.ts';
+import { countLeafCounters, getMaxLeafValue } from './loss.ts';
 
 type Fields = FieldValues<typeof Grower>;
 
@@ -59,17 +59,13 @@ function describeRows(ctx: GroupContext): Fields {
 }
 
 function describeTrees({ arena, options }: GroupContext): Fields {
-  const { lambda, alpha = 0, gamma = 0, learningRate, loss, together } = options;
+  const { alpha = 0, learningRate, loss, together } = options;
   const signs = options.signs.length === 0 ? 0 : allocateFilled(arena, options.offsets.length, 0);
   for (const [column, sign] of options.signs) arena.i32[signs / 4 + column] = sign;
   const groups = together?.flatMap((group) => [group.length, ...group]);
   return {
-    lambda,
     alpha,
-    minHessian: options.minHessian,
     high: getMaxLeafValue(options),
-    minGain: Math.max(gamma, getMinGain(loss)),
-    smoothing: getCategorySmoothing(loss),
     learningRate,
     quantile: loss.shape,
     counters: countLeafCounters(loss),

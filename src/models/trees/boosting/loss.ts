@@ -19,6 +19,7 @@ import { gatherLabelSample, resampleLabels } from './labels.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { assert } from '../../../base/assert.ts';
 import type { QuantileLevels, UserCode } from '../../../base/option-text.ts';
+import type { RoundParams } from './phases.ts';
 import type { CodeSource } from './user-code.ts';
 
 /** The kernels' codes for the losses. Formulas: assembly/trees/gradients.ts, and assembly/trees/rank.ts for ranking. */
@@ -50,12 +51,16 @@ export type Loss = {
   readonly curvature?: number;
   /** Size of a typical row's gain, if it depends on the unit of the labels. */
   readonly unit?: number;
-  /** For a custom objective. `initial`: the scores before the first tree, if it fixes them. */
+  /** For a custom objective. `initial`: the scores before the first tree, if it fixes them. `given`: the limits that the user has set. */
   readonly custom?: CodeSource & {
     readonly link: TreesMetadata['link'];
     readonly initial: readonly number[] | undefined;
+    readonly given?: readonly string[];
   };
 };
+
+/** True for a custom objective whose derivatives may depend on the unit of the target. */
+export const hasTargetUnit = ({ custom }: Loss) => custom?.link === 'sum' || custom?.link === 'exp';
 
 /**
  * The bound on a leaf's value before the learning rate η. By default only losses whose Hessian can vanish have one. Over a step t
@@ -80,12 +85,24 @@ export function getMaxLeafValue({
 export const countLeafCounters = ({ kind }: Loss): number =>
   kind === 'quantile' ? COUNTERS : Number(kind === 'huber');
 
-/** Minimum gain of a split. Smaller gains are rounding errors. */
-export const getMinGain = ({ unit = 1 }: Loss): number => 1e-10 * unit;
-
-/** Smoothing of categorical splits: the hessian of 10 rows. With a log link it depends on the unit of the labels. */
-export const getCategorySmoothing = ({ kind, unit = 1 }: Loss): number =>
-  10 * (kind === 'tweedie' ? unit : 1);
+/** The limits of a round's trees that are measured in Hessians. */
+export function describeLimits(
+  { kind, unit = 1, custom }: Loss,
+  { lambda, minHessian, gamma = 0 }: { lambda: number; minHessian: number; gamma?: number },
+  { rowHessian = 1, secant }: RoundParams,
+) {
+  // The user's limits are meant for the user's Hessians.
+  const getUnit = (name: string) =>
+    !secant?.replaces && custom?.given?.includes(name) ? 1 : rowHessian;
+  return {
+    lambda: lambda * getUnit('regLambda'),
+    minHessian: minHessian * getUnit('minChildWeight'),
+    // Smaller gains are rounding errors.
+    minGain: Math.max(gamma, 1e-10 * unit * rowHessian),
+    // Categorical splits are smoothed by 10 rows.
+    smoothing: 10 * (kind === 'tweedie' ? unit : rowHessian),
+  };
+}
 
 /** The quantile loss. Labels more than 3 interquartile ranges beyond the quartiles count as outliers (Tukey 1977). */
 export async function quantileLoss(

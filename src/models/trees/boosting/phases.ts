@@ -6,6 +6,9 @@
 //   turn    starts a round: computes gradients and losses. With `grows`, then does the same as `grow`
 //   grow    all workers grow the round's trees together, and add them to the scores
 
+/** How the Hessians of a custom objective are corrected: see custom-gradients.ts. */
+export type Secant = { readonly floor: number; readonly replaces: boolean };
+
 /** Parameters of a boosting round. `scales`: factors by which gradients and hessians are quantised to integers. */
 export type RoundParams = {
   readonly turn: number;
@@ -15,6 +18,9 @@ export type RoundParams = {
   readonly offset: number;
   /** Huber's δ, if it follows the residuals. */
   readonly delta?: number | undefined;
+  /** For a custom objective: the Hessian that counts as one row. */
+  readonly rowHessian?: number;
+  readonly secant?: Secant | undefined;
   /** True if the trees may split on category blocks. */
   readonly hasBlocks?: boolean;
   /** With --min-samples-leaf: the largest quantized Hessian of any row. */
@@ -26,7 +32,7 @@ export type RoundParams = {
 export type Phase =
   | { readonly kind: 'prior' }
   | { readonly kind: 'pairs'; readonly turn: number }
-  | { readonly kind: 'custom'; readonly turn: number; readonly offset: number }
+  | ({ readonly kind: 'custom' } & Pick<RoundParams, 'turn' | 'offset' | 'secant'>)
   | (RoundParams & { readonly kind: 'turn'; readonly grows: boolean });
 
 export type GrowPhase = RoundParams & { readonly kind: 'grow' };

@@ -26,14 +26,16 @@ import { createLocalGrower, createSharedGrower } from './grow.ts';
 import { growsLocally } from './grower-plan.ts';
 import { maxHessianCell } from './leaf-rows.ts';
 import { type BoostOptions, countGrowers, roundsPerBatch } from './worker-group.ts';
-import type { GrowPhase, Phase, RoundParams } from './phases.ts';
+import type { GrowPhase, Phase, RoundParams, Secant } from './phases.ts';
 import { computeScales, needsDryRound, type GradientBounds } from './quantization.ts';
 import { describeScores, registerScores } from './scores.ts';
 import { computeHoldoutMetric, evaluateHeldRows } from './stop-by.ts';
 import type { HeldRows, HoldoutReply, HoldoutWork } from './stop-by.ts';
 import { runWorkerPhase, startWorker } from './worker.ts';
 import { throwConfigError } from '../../../base/errors.ts';
-import { checkDerivatives, readObjectiveSums, searchInitialScores } from './custom-objective.ts';
+import { checkDerivatives, chooseSecant, readObjectiveSums } from './custom-objective.ts';
+import { searchInitialScores } from './custom-objective.ts';
+import { hasTargetUnit } from './loss.ts';
 
 type Work =
   | PartitionTask<Phase | GrowPhase | { readonly kind: 'register' }>
@@ -62,6 +64,8 @@ type State = GradientBounds & {
   changes?: readonly [training: number, held: number];
   /** For a custom objective: the noise of the previous round, which is what a built-in loss knows. */
   noise?: number;
+  /** For a custom objective with a unit: the secant of its last call. */
+  fit?: { readonly secant: Secant | undefined };
   /** Constant added to regression scores. */
   readonly offset: number;
 };
@@ -97,6 +101,23 @@ function setInitialScores(ctx: Ctx, scores: readonly number[]): number {
   return isRegression ? scores[0]! : 0;
 }
 
+/** The initial scores of a custom objective, and its first secant. */
+function* startObjective(ctx: Ctx, usual: readonly number[]) {
+  const fixed = ctx.options.first ? usual : ctx.options.loss.custom!.initial;
+  let secant: Secant | undefined;
+  function* evaluate(tried: readonly number[]): Steps<void> {
+    yield* runPhase(ctx, { kind: 'custom', turn: 0, offset: setInitialScores(ctx, tried), secant });
+    secant = chooseSecant(ctx);
+  }
+  yield* evaluate(fixed ?? usual);
+  if (secant) yield* evaluate(fixed ?? usual);
+  checkDerivatives(ctx, 0);
+  const scores = fixed ?? (yield* searchInitialScores(ctx, usual, evaluate));
+  // The last probe may have failed.
+  if (scores !== fixed) yield* evaluate(scores);
+  return { scores, secant };
+}
+
 /** Sets the initial scores (the classes' log odds, or the mean), and computes the total weight. */
 function* initState(ctx: Ctx): Steps<State> {
   const { options } = ctx;
@@ -117,17 +138,14 @@ function* initState(ctx: Ctx): Steps<State> {
     const priors = options.outputs === 1 ? [odds[1]! - odds[0]!] : odds;
     scores = priors.map((prior, k) => prior - (options.margins?.[k] ?? 0));
   }
-  if (options.loss.custom && options.first === undefined) {
-    const evaluate = (tried: readonly number[]) =>
-      runPhase(ctx, { kind: 'custom', turn: 0, offset: setInitialScores(ctx, tried) });
-    scores = options.loss.custom.initial ?? (yield* searchInitialScores(ctx, scores, evaluate));
-  }
-  const offset = setInitialScores(ctx, scores);
+  const custom = options.loss.custom && (yield* startObjective(ctx, scores));
+  const offset = setInitialScores(ctx, custom?.scores ?? scores);
+  const fit = hasTargetUnit(options.loss) && { fit: { secant: custom!.secant } };
   const best = { turn: 0, score: Infinity, objective: Infinity };
   const forest = beginForest(ctx);
   const huber = options.loss.isAdaptive && { delta: options.loss.shape };
   const initial = { turn: 0, loss, objective: 0, grows: true, best, forest, offset, weight };
-  return { ...initial, sizes: [0, 0], ...huber };
+  return { ...initial, sizes: [0, 0], ...huber, ...fit };
 }
 
 /** One cell of the sums of each partition. */
@@ -158,8 +176,9 @@ function* measureGradients(ctx: Ctx, state: State): Steps<void> {
 
 /** Calls a custom objective with the present scores. Returns the sums of the partitions. */
 function* callObjective(ctx: Ctx, state: State): Steps<Float64Array> {
-  yield* runPhase(ctx, { kind: 'custom', turn: state.turn, offset: state.offset });
-  checkDerivatives(ctx, state.turn);
+  const { turn, offset, fit } = state;
+  yield* runPhase(ctx, { kind: 'custom', turn, offset, secant: fit?.secant });
+  checkDerivatives(ctx, turn);
   const total = sumPartitions(ctx);
   state.sizes = readSizes(ctx, total);
   return total;
@@ -254,13 +273,23 @@ function* growAll(ctx: Ctx, given: RoundParams): Steps<void> {
 /** Computes a round; returns true after the last one. */
 function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   const { turns, earlyStoppingRounds, subsample, held, loss, learningRate } = ctx.options;
-  const { turn, offset, delta, loss: lastLoss } = state;
+  const { turn, offset, delta, fit, loss: lastLoss } = state;
   yield* measureGradients(ctx, state);
   const scales = computeScales(ctx.options, state);
   const isLast = turn >= turns || (turn > 0 && ctx.ending);
   const plan = ctx.options.withBlocks && (state.blocks ?? firstBlockPlan);
   const hasBlocks = plan?.round === turn;
-  const round = { turn, offset, delta, scales, hasBlocks, noise: estimateNoise(ctx, state) };
+  const mean = Math.fround(state.sizes[1] / state.weight) || 1;
+  const units = fit && { ...fit, rowHessian: fit.secant?.replaces ? mean : Math.min(1, mean) };
+  const round = {
+    turn,
+    offset,
+    delta,
+    scales,
+    hasBlocks,
+    noise: estimateNoise(ctx, state),
+    ...units,
+  };
   // Trees without a split still move the scores, as after a shift of the target. Their leaves are worth another round while
   // they exceed a standard error, which is when the loss falls by more than this. An absolute error is about Huber's loss over δ.
   const lossToBeat = lastLoss - (learningRate * round.noise) / (delta ?? 1);
@@ -291,6 +320,7 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   state.turn += 1;
   if (state.changes) {
     state.noise = readObjectiveSums(ctx).noise;
+    if (fit) state.fit = { secant: chooseSecant(ctx) };
     const total = yield* callObjective(ctx, state);
     state.changes = [state.changes[0] + total[0]!, state.changes[1] + total[2]!];
   }

@@ -117,8 +117,9 @@ async function resolveObjective(
     options.task === 'ranking' ? Math.min(1, countEffectiveRows(table.data) / smallRankingRows) : 1;
   const rows = ((1 - share) * usual + share * ofMany) * size * countDefaultLeafRows(options);
   const minChildWeight = rows * row * (weights?.unit ?? 1);
+  const given = (['minChildWeight', 'regLambda'] as const).filter(resolver.isGiven);
   return {
-    loss,
+    loss: loss.custom ? { ...loss, custom: { ...loss.custom, given } } : loss,
     ...resolver.applyRule('boosting-leaf', { minChildWeight, regLambda: row }),
   };
 }

@@ -125,7 +125,7 @@ function computePairGradients(ctx: Ctx, partitions: Range, round: number): void 
 function computeCustomGradients(
   ctx: Ctx,
   partitions: Range,
-  { turn, offset }: Readonly<Record<'turn' | 'offset', number>>,
+  { turn, offset, secant }: Phase & { readonly kind: 'custom' },
 ): void {
   const { arena, options, state, userKernels } = ctx;
   const [{ sums, objectiveSums }, data] = [ctx.buffers, ctx.data as Samples];
@@ -137,15 +137,8 @@ function computeCustomGradients(
     extras: viewRecord(objectiveSums, p, extraCells).fill(0).byteOffset,
   }));
   const { scores, gradients, previous } = toAddresses(ctx.buffers);
-  const addresses = { scores, gradients, previous, work: state.spare };
-  const call = {
-    kind: 'objective',
-    turn,
-    offset,
-    parts,
-    draws: state.draws,
-    ...addresses,
-  } as const;
+  const places = { parts, draws: state.draws, scores, gradients, previous, work: state.spare };
+  const call = { kind: 'objective', turn, offset, secant, ...places } as const;
   const { url } = options.loss.custom!;
   if (url === undefined) callSupervisor(ctx, call);
   else
