@@ -74,6 +74,10 @@ export class ElasticMachine {
     return this.#restarts.threadsMax;
   }
 
+  get history(): RestartMachine['history'] {
+    return this.#restarts.history;
+  }
+
   step(input: LauncherInput | StandbyInput): Outputs {
     if (this.#isOver) return [];
     if (input.kind === 'tick') this.#nowMs += limits.aliveMs;

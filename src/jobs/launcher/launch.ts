@@ -54,6 +54,11 @@ export type LaunchOptions = HostProgram & {
   /** Feeds signals and ticks, until the returned function is called. Default: those of this process and its terminal. */
   readonly listen?: (feed: (input: TerminalInput) => void) => () => void;
   readonly spread?: ReportTargets['spread'];
+  /** Replaces real processes and timers, for a simulation. */
+  readonly system?: {
+    readonly start: RankStarter;
+    readonly createAlarm: (callback: () => void) => Pick<Alarm, 'set' | 'clear'>;
+  };
 };
 
 /** @throws ERR_CONFIG if the launch is elastic, and its job cannot move to other hosts */
@@ -96,7 +101,7 @@ function createSettings(options: LaunchOptions, getThreadsMax: () => number): At
   // Links within this machine need no encryption, but processes are still authenticated.
   const isLocal = !usesSsh(plan) && isLoopback(plan.rankZeroHost);
   return {
-    start: createRankStarter(plan, options),
+    start: options.system?.start ?? createRankStarter(plan, options),
     secret: secret ?? generateSecret(),
     insecure: insecure || (secret === undefined && isLocal),
     joinTimeoutMs,
@@ -117,28 +122,32 @@ class Launcher {
   readonly #machine: RestartMachine | ElasticMachine;
   readonly #settings: AttemptSettings;
   readonly #notifier: WatcherNotifier;
-  readonly #grace = new Alarm(() => this.#feed({ kind: 'graceOver' }));
-  readonly #causeGrace = new Alarm(() => this.#feed({ kind: 'causeOver' }));
+  readonly #grace: Pick<Alarm, 'set' | 'clear'>;
+  readonly #causeGrace: Pick<Alarm, 'set' | 'clear'>;
   readonly #onExit: (code: number) => void;
   /** Only in an elastic launch. */
   readonly #standbys: StandbyPool | undefined;
-  #job: DistributedJob;
+  /** The step that is being executed, and those that its outputs have caused. */
+  readonly #steps: (() => readonly ElasticOutput[])[] = [];
   #attempt: Attempt | undefined;
   /** The hosts of the latest attempt, as indices into all hosts. */
   #members: readonly number[] = [];
   #unlisten: (() => void) | undefined;
 
   constructor(options: LaunchOptions, onExit: (code: number) => void) {
-    const { plan, job, watcher } = options;
+    const { plan, watcher, system } = options;
     const machine = createMachine(options);
-    [this.#options, this.#machine, this.#job, this.#onExit] = [options, machine, job, onExit];
+    [this.#options, this.#machine, this.#onExit] = [options, machine, onExit];
+    const createAlarm = system?.createAlarm ?? ((callback) => new Alarm(callback));
+    this.#grace = createAlarm(() => this.#feed({ kind: 'graceOver' }));
+    this.#causeGrace = createAlarm(() => this.#feed({ kind: 'causeOver' }));
     this.#settings = createSettings(options, () => machine.threadsMax);
     this.#notifier = new WatcherNotifier(watcher);
     if (machine instanceof ElasticMachine) {
       this.#standbys = new StandbyPool({
         ...this.#settings,
         hosts: listHosts(plan),
-        feed: (input) => machine.step(input).forEach((output) => this.#execute(output)),
+        feed: (input) => this.#run(() => machine.step(input)),
       });
     } else this.#replaceAttempt(plan.ranks.map(({ rank }) => rank));
   }
@@ -156,13 +165,17 @@ class Launcher {
   }
 
   #feed(input: LauncherInput): void {
-    for (const output of this.#machine.step(input)) this.#execute(output);
+    this.#run(() => this.#machine.step(input));
+  }
+
+  /** A step begins only when all outputs of the one before have been executed. */
+  #run(step: () => readonly ElasticOutput[]): void {
+    if (this.#steps.push(step) > 1) return;
+    for (; this.#steps.length > 0; this.#steps.shift())
+      for (const output of this.#steps[0]!()) this.#execute(output);
   }
 
   #onMessage(rank: number, message: FromHost): void {
-    const { launch: run } = this.#job;
-    if (message.kind === 'paused' && message.hasCheckpoint && run)
-      this.#job = { ...this.#job, launch: { ...run, hasCheckpoint: true } };
     this.#notifier.onMessage(rank, message);
     this.#feed({ kind: 'message', rank, message });
   }
@@ -183,7 +196,9 @@ class Launcher {
       ended: (rank, end) => this.#feed({ kind: 'exit', rank, end }),
     };
     const plan = restrictPlan(this.#options.plan, members);
-    this.#attempt = new Attempt(plan, this.#job, { ...this.#settings, start }, listener);
+    const { job } = this.#options;
+    const launch = job.launch && { ...job.launch, ...this.#machine.history };
+    this.#attempt = new Attempt(plan, { ...job, launch }, { ...this.#settings, start }, listener);
     this.#members = members;
   }
 

@@ -105,6 +105,7 @@ export class RestartMachine {
   /** Hosts of the current attempt that have given notice. */
   #leaving: readonly number[] = [];
   #hasResized = false;
+  #hasCheckpoint = false;
 
   constructor(config: RestartConfig) {
     this.#config = config;
@@ -116,6 +117,8 @@ export class RestartMachine {
   step(input: LauncherInput): readonly RestartOutput[] {
     const isNotice = input.kind === 'message' && input.message.kind === 'notice';
     if (isNotice) return this.#onNotice(input.rank);
+    if (input.kind === 'message' && input.message.kind === 'paused')
+      this.#hasCheckpoint ||= input.message.hasCheckpoint;
     const outputs = this.#attempt.step(input).map((output) => this.#addRestartCount(output));
     const failure = outputs.at(-2);
     if (outputs.at(-1)?.kind !== 'exit' || failure?.kind !== 'failure') return outputs;
@@ -176,6 +179,11 @@ export class RestartMachine {
   /** Threads that a host of the current attempt may use. */
   get threadsMax(): number {
     return this.#threadsMax;
+  }
+
+  /** What the next attempt must know of the earlier ones. */
+  get history(): { readonly hasCheckpoint?: true } {
+    return this.#hasCheckpoint ? { hasCheckpoint: true } : {};
   }
 
   get canPause(): boolean {

@@ -64,7 +64,7 @@ export class StandbyPool {
     this.#standbys.delete(member);
     standby.listener = listener;
     listener.text(standby.output);
-    queueMicrotask(() => listener.message({ kind: 'ready' }));
+    listener.message({ kind: 'ready' });
     return standby.process;
   }
 
