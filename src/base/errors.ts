@@ -56,7 +56,12 @@ type ErrorDetails = {
   readonly wantedBytes?: number | undefined;
   /** If a host ran out of memory: the threads per host to try next. */
   readonly threads?: number | undefined;
+  /** A server has given no final answer, so another attempt may succeed. */
+  readonly isUnanswered?: boolean | undefined;
 };
+
+/** Errors with `isUnanswered`, and those that they have caused. */
+const unansweredErrors = new WeakSet<object>();
 
 /** By error: the message with the keys of its options, and the text that was made from it. */
 const sourceMessages = new WeakMap<Error, { readonly source: Message; readonly text: string }>();
@@ -84,6 +89,8 @@ export class SystemError extends Error {
     this.hosts = options?.hosts;
     this.wantedBytes = options?.wantedBytes;
     this.threads = options?.threads;
+    if (options?.isUnanswered || unansweredErrors.has(options?.cause as object))
+      unansweredErrors.add(this);
   }
 }
 
@@ -187,6 +194,7 @@ export function toFault(thrown: unknown, fallback: ErrorCode = 'ERR_INTERNAL'): 
     ...(hosts !== undefined && { hosts }),
     ...(wantedBytes !== undefined && { wantedBytes }),
     ...(threads !== undefined && { threads }),
+    ...(unansweredErrors.has(thrown) && { isUnanswered: true }),
   };
   const fault = { code, message: getMessage(thrown), ...details };
   return thrown.stack === undefined ? fault : { ...fault, stack: thrown.stack };

@@ -366,6 +366,22 @@ export const limits = {
   pageCloseMs: 500,
   /** A host process that is silent for this long is taken for frozen, and killed. */
   hostSilenceMs: 30_000,
+  /** A remote host has ended this long after its launcher's last heartbeat: the silence, and the time to kill it. */
+  hostLeaseMs: 32_000,
+  /** Time that a host which stands by has to check its files. */
+  hostCheckMs: 120_000,
+  /** Times that the wait of a host that is set aside doubles. */
+  setAsideDoublingsMax: 4,
+  /** Different reasons that are shown for the absence of one host. */
+  hostReasonsMax: 16,
+  /** The compressed list of a launch's files, which must fit into one message to a host. */
+  listingBytesMax: 8 * MiB,
+  /** SSH logins that are under way at once. A default sshd drops connections from the eleventh on. */
+  loginsMax: 8,
+  /** A login without an answer holds up the next one for this long. */
+  loginSlotMs: 5_000,
+  /** Times that a login is repeated if sshd drops it. The pauses double from one second. */
+  loginRetriesMax: 4,
   /** Hosts of one run. */
   hostsMax: 256,
   /** Time to wait for further reports of lost hosts, before deciding what caused a run to end. */
@@ -512,4 +528,5 @@ assert(limits.heartbeatMs * 3 <= limits.silenceMs, 'one late heartbeat breaks no
 assert(limits.silenceMs * 2 < limits.peerTimeoutMs, 'a half-open connection costs no peer');
 assert(limits.reconnectMaxMs + limits.handshakeMs < limits.peerTimeoutMs, 'there is a second try');
 assert(limits.lockHeartbeatMs * 4 <= limits.lockSilenceMs, 'one late beat frees no lock');
+assert(limits.hostSilenceMs + limits.killGraceMs <= limits.hostLeaseMs, 'a lease covers the kill');
 assert(limits.aliveMs * 4 <= limits.hostSilenceMs, 'one lost beat is not silence');

@@ -34,6 +34,8 @@ export type World = {
   readonly memoryShares?: readonly number[];
   /** Number of partitions, if a checkpoint or the size of the data has fixed it. */
   readonly partitions?: number;
+  /** The number of hosts that an elastic run may reach. */
+  readonly plannedSize?: number;
   /** Partitions by rank, if work has been moved between the hosts: see assignment.ts. */
   readonly shares?: readonly number[] | undefined;
   /**

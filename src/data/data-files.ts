@@ -5,6 +5,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { toPosixPath } from './convert/paths.ts';
+import { createPinTest } from './convert/pinned-folders.ts';
 import { isHiddenName } from '../base/files/system-files.ts';
 import { estimateInputBytes } from '../base/small-files.ts';
 import { listNamedPaths, type PartSources } from './convert/part-files.ts';
@@ -12,6 +13,14 @@ import { listNamedPaths, type PartSources } from './convert/part-files.ts';
 export { isReadFromFolder } from './folder-inputs.ts';
 export { expandArguments, isPattern } from './convert/wildcards.ts';
 export { verifyCopies } from './input-copies.ts';
+export {
+  compareInputs,
+  listInputs,
+  pinInputs,
+  refuseExtraFiles,
+  sampleInputs,
+  type Inventory,
+} from './inventory.ts';
 
 export type DataFile = {
   readonly path: string;
@@ -39,8 +48,10 @@ export async function* walkFiles(
   const stats = await stat(path);
   if (stats.isFile()) yield { path, bytes: stats.size, mtimeMs: stats.mtimeMs };
   if (!stats.isDirectory()) return;
+  const isPinned = createPinTest(path);
   for (const name of (await readdir(path)).sort())
-    if (scope === 'all' || !isHiddenName(name)) yield* walkFiles(join(path, name), scope);
+    if (isHiddenName(name) ? scope === 'all' : isPinned(name))
+      yield* walkFiles(join(path, name), scope);
 }
 
 /** The bytes of the parts that `paths` stand for: unpacked if a local file states that, else as they are stored. */

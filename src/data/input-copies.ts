@@ -56,7 +56,7 @@ export function requireSameSize(
 }
 
 /** Empty for a pipe or a missing file. A folder of documents or images stands for its files. */
-async function describeFiles(
+export async function describeFiles(
   parts: readonly PartFile[],
   sources: PartSources,
 ): Promise<InputFile[]> {
@@ -110,7 +110,7 @@ function chooseRanges(bytes: number, share: number): readonly Range[] {
 }
 
 /** Null if the file cannot be opened, which reading it will report. */
-async function hashFile({ path, bytes }: InputFile, share: number, { remote }: PartSources) {
+export async function hashFile({ path, bytes }: InputFile, share: number, { remote }: PartSources) {
   const download = remote?.get(path);
   // Each block of a large remote file would cost a request.
   const ranges = chooseRanges(bytes, download && share < 1 ? 0 : share);

@@ -18,6 +18,8 @@ import type { Metrics, ModelOptions, ScalarOptions } from '../models/core/option
 import type { ClusterConfig } from '../base/cluster-config.ts';
 import type { Dataset, RatingNames } from '../engine/dataset/dataset.ts';
 import type { LoadOptions } from '../data/load-samples.ts';
+import type { Inventory } from '../data/data-files.ts';
+import type { Fault } from '../base/errors.ts';
 import type { Inspection } from '../data/inspect.ts';
 import type { FileFormatOptions } from '../data/probe/shapes.ts';
 import type { FileLists, RemoteFiles } from '../base/files/address.ts';
@@ -87,6 +89,27 @@ export type ReadingRules = Pick<
   | 'legacyTypes'
 > & { readonly ignoresValidationWeights?: boolean };
 
+/** What an attempt knows of its launch. */
+export type LaunchInfo = {
+  /** Who restarts the job. `scheduler`: Slurm or torchrun. */
+  readonly by: 'launch' | 'kubernetes' | 'scheduler';
+  /** The same for all attempts. */
+  readonly id: string;
+  /** From 0. A pod does not know it. */
+  readonly attempt?: number | undefined;
+  /** The files that an earlier host has listed. */
+  readonly inventory?: Inventory;
+  /** Under a scheduler, for an update: tells apart the runs of one command on other rows. */
+  readonly dataHash?: string | undefined;
+  readonly hasTrained?: true;
+  /** When the newest checkpoint that the launcher has heard of was written. */
+  readonly lastCheckpoint?: string;
+  /** An earlier rank 0 was allowed to save the model. */
+  readonly mayBeSaved?: true;
+  /** The size that an elastic run may reach. */
+  readonly planned?: { readonly hosts: number; readonly workers: number } | undefined;
+};
+
 export type TrainJob = {
   readonly command: 'train';
   /** A built-in model's name, or the path of a module that exports `program`. */
@@ -131,13 +154,8 @@ export type TrainJob = {
     readonly everyMs: number;
     readonly fresh: boolean;
   };
-  /**
-   * Set if the job is restarted automatically. `id` is the same for all attempts: `fresh` keeps the states that an
-   * earlier attempt wrote. `hasCheckpoint`: an earlier attempt is known to have written one.
-   */
-  readonly launch?:
-    | { readonly id: string; readonly isKubernetesJob: boolean; readonly hasCheckpoint?: true }
-    | undefined;
+  /** Set if the job is restarted automatically. `fresh` then keeps the states that an earlier attempt wrote. */
+  readonly launch?: LaunchInfo | undefined;
   /** Directory for documents and rows that are spilled to disk. */
   readonly spill?: string | undefined;
   /** Memory limit for data and training, in bytes. Rows that do not fit are read from disk. */
@@ -606,6 +624,15 @@ export type JobHooks = {
   /** Like `onCanCheckpoint`, but the job then waits to be stopped. It calls `onPaused` once that checkpoint is saved. */
   onCanPause?(request: () => void): void;
   onPaused?(): void;
+  /** Set if `perpetuum launch` may restart the job: see launcher/ledger.ts. */
+  readonly launcher?: {
+    onInventory(inventory: Inventory): void;
+    onCheckpoint(written: string): void;
+    /** This host cannot take part. */
+    onUnfit(fault: Fault): void;
+    /** Resolves when the model may be saved. */
+    requestCommit(result: Partial<TrainDone>): Promise<void>;
+  };
   onTrained?(trained: Trained): Promise<void>;
   /** Saves the checkpoints of the job's runs, and returns the one to resume from. */
   readonly checkpointer?: Checkpointer | undefined;

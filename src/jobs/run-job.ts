@@ -2,7 +2,7 @@
 // imported lazily, which makes small jobs faster.
 import { withExitStack } from '../base/exit-stack.ts';
 import { openJobFiles } from './read/job-files.ts';
-import type { Job, JobDone, JobHooks } from './job.ts';
+import type { DistributedJob, Job, JobDone, JobHooks } from './job.ts';
 import { guardJob } from './guard/output-guard.ts';
 import { trainJob } from './train/train.ts';
 
@@ -40,4 +40,13 @@ async function dispatchJob(job: Job, hooks: JobHooks): Promise<JobDone> {
 
 /** @throws the job's errors (ERR_DATA, ERR_CONFIG, ERR_NOT_FINITE, …); ERR_ABORTED when `hooks.signal` fires */
 export const runJob = (job: Job, hooks: JobHooks): Promise<JobDone> =>
-  withExitStack(async (exits) => dispatchJob(...(await openJobFiles(exits, job, hooks))));
+  withExitStack(async (exits) => {
+    if (!('launch' in job) || job.launch === undefined)
+      return dispatchJob(...(await openJobFiles(exits, job, hooks)));
+    const { findSavedResult, openAttempt } = await import('#node-lazy/jobs/restart/attempt-job');
+    const launched = job as DistributedJob;
+    return (
+      (await findSavedResult(launched, hooks)) ??
+      dispatchJob(...(await openAttempt(exits, launched, hooks)))
+    );
+  });

@@ -284,6 +284,8 @@ class World {
       case 'remark':
       case 'resize':
       case 'result':
+      case 'sendCommit':
+      case 'setAside':
       case 'sendKeep':
       case 'sendPause':
       case 'show':

@@ -2,11 +2,12 @@
 // models and another host.
 import { hostname } from 'node:os';
 import { expandJobWildcards } from '../../jobs/read/job-wildcards.ts';
-import { exitCodeOf, toFault, type Fault } from '../../base/errors.ts';
+import { exitCodeOf, fromFault, toFault, type Fault } from '../../base/errors.ts';
 import { formatBindingWarning, computeCoreShare } from '../../jobs/launcher/rank-cores.ts';
-import { findCoreAssigner, jobUidVariable } from '../../jobs/launcher/environment.ts';
+import { findCoreAssigner, readSchedulerJob } from '../../jobs/launcher/environment.ts';
 import { joinRun, type JoinedRun, type RankInfo } from '../../jobs/launcher/join.ts';
-import type { Job } from '../../jobs/job.ts';
+import { makeOutageRetryable } from '../../jobs/launcher/verdicts.ts';
+import type { DistributedJob, Job } from '../../jobs/job.ts';
 import type { Request } from './arguments/command.ts';
 import { parseCommandLine } from './arguments/parse.ts';
 import type { JobRequest, Launch } from './arguments/request.ts';
@@ -58,24 +59,28 @@ function addPreview(request: JobRequest, { streams }: Environment): JobRequest {
   return hasOutputFormat ? request : { ...request, job: { ...job, previewRows } };
 }
 
-/** Marks a job that runs in a pod of `launch --kubernetes`. */
-function addKubernetesJob(request: JobRequest, { variables }: Environment): JobRequest {
-  const { job } = request;
-  const id = variables[jobUidVariable];
-  if (request.join === undefined || !id) return request;
-  return { ...request, job: { ...job, launch: { id, isKubernetesJob: true } } as Job };
-}
-
-/** True if an earlier pod has finished this training. Rank 0 then completes its cleanup. */
-async function isFinishedJob(job: Job, rank: number, renderer: Renderer): Promise<boolean> {
-  if (job.command !== 'train' || job.launch === undefined) return false;
-  const { findFinishedModel, cleanUpFinishedJob } =
-    await import('../../jobs/launcher/finished-job.ts');
-  const out = await findFinishedModel(job);
-  if (out === undefined) return false;
-  if (rank === 0) await cleanUpFinishedJob(job, out);
-  renderer.show({ kind: 'facts', text: `this Job has already saved its model in ${out}` });
-  return true;
+/** Ties a job that a scheduler may restart to its earlier attempts. Undefined if one of them has saved the model. */
+async function joinLaunch(
+  request: JobRequest,
+  { variables }: Environment,
+  context: {
+    readonly rank: number;
+    readonly command: readonly string[];
+    readonly renderer: Renderer;
+  },
+): Promise<JobRequest | undefined> {
+  const scheduler = request.join && readSchedulerJob(variables);
+  if (scheduler === undefined) return request;
+  const { prepareScheduledJob } = await import('../../jobs/launcher/scheduled-job.ts');
+  const preparing = prepareScheduledJob(request.job as DistributedJob, scheduler, context);
+  const { job, result } = await preparing.catch((thrown: unknown) => {
+    throw fromFault(makeOutageRetryable(toFault(thrown), scheduler.by === 'kubernetes'));
+  });
+  if (result === undefined) return { ...request, job };
+  const { rank, renderer } = context;
+  renderer.show({ kind: 'facts', text: `this job has already saved its model in ${result.out}` });
+  if (rank === 0) renderer.result({ command: 'train', result }, job);
+  return undefined;
 }
 
 async function runJob(
@@ -83,7 +88,7 @@ async function runJob(
   environment: Environment,
   command: readonly string[],
 ): Promise<number> {
-  const withPreview = addPreview(addKubernetesJob(original, environment), environment);
+  const withPreview = addPreview(original, environment);
   const membership =
     withPreview.join && joinRun(withPreview.join, environment.variables, hostname());
   const small = membership === undefined && isSmallJob(withPreview);
@@ -105,18 +110,19 @@ async function runJob(
   ])
     if (text !== undefined) renderer.show({ kind: 'warning', text });
   const rank = membership?.rankInfo.rank ?? 0;
-  if (await isFinishedJob(request.job, rank, renderer)) return 0;
+  const attempt = await joinLaunch(request, environment, { rank, command, renderer });
+  if (attempt === undefined) return 0;
   const hosts = [{ rank, host: membership?.host ?? hostname() }];
   const run = { hosts, rank, logs: membership?.rankInfo.size ?? 1, command, renderer };
   const { job, watcher = undefined } =
-    request.job.command === 'train'
+    attempt.job.command === 'train'
       ? await attachWatchers(request.watch, {
           ...run,
           showsProgressBlock: renderer.isLive && !small,
           isListed: !small,
-          job: request.job,
+          job: attempt.job,
         })
-      : { job: request.job };
+      : { job: attempt.job };
   let memoryFault: Fault | undefined;
   const onOutOfMemory =
     membership === undefined ? (fault: Fault) => void (memoryFault = fault) : undefined;

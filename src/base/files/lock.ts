@@ -1,14 +1,32 @@
 // A lock file for a location that only one run may write to. It is created by an exclusive open, which also works on
 // network file systems. A lock is stale if its owner has ended. That is checked by process id if the owner has the
 // same host name, kernel and PID namespace; otherwise by whether it still touches the file.
+//
+// A restarted job takes over the locks of its earlier attempts, whose holders may live on without their launcher. A holder
+// on this machine is killed. One elsewhere finds the new lock at its next heartbeat, and kills itself.
 import { randomUUID } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { link, open, readFile, rename, rm, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { attempt } from '../attempt.ts';
 import { limits } from '../limits.ts';
 import { isRunning, readPidNamespace, readProcStat } from '../running.ts';
 import { onEarlyExit } from './atomic-file.ts';
+
+/** `attempt` is undefined if the launch does not number its attempts. */
+type LaunchAttempt = { readonly id: string; readonly attempt?: number | undefined };
+
+/** True if `other` is an earlier attempt of the same launch. */
+export const supersedes = (own: LaunchAttempt | undefined, other: LaunchAttempt | undefined) =>
+  own !== undefined && own.id === other?.id && (own.attempt ?? Infinity) > (other.attempt ?? 0);
+
+let ownLaunch: LaunchAttempt | undefined;
+
+/** From now on, this process takes its locks for an attempt of a launch. */
+export function lockForLaunch({ id, attempt: number }: LaunchAttempt): void {
+  ownLaunch = { id, attempt: number };
+}
 
 export type LockHolder = {
   readonly run: string;
@@ -20,6 +38,7 @@ export type LockHolder = {
   readonly pidNamespace: string | null;
   /** Boot id of the kernel: machines may share a host name, and number their namespaces alike. Null except on Linux. */
   readonly boot?: string | null;
+  readonly launch?: LaunchAttempt;
 };
 
 export type Lock = { release(): void };
@@ -35,6 +54,7 @@ export const createLockHolder = (): LockHolder => ({
   machine: hostname(),
   pidNamespace: readPidNamespace(),
   boot: attempt(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim()) ?? null,
+  ...(ownLaunch && { launch: ownLaunch }),
 });
 
 /** Parses a lock file. The result is empty while the file is still being written. */
@@ -56,7 +76,7 @@ async function readHeartbeat(path: string): Promise<number | undefined> {
 async function hasHeartbeat(path: string): Promise<boolean> {
   const first = await readHeartbeat(path);
   for (let waited = 0; waited < limits.lockSilenceMs; waited += limits.lockHeartbeatMs / 4) {
-    await new Promise((resolve) => setTimeout(resolve, limits.lockHeartbeatMs / 4));
+    await sleep(limits.lockHeartbeatMs / 4);
     const now = await readHeartbeat(path);
     if (now === undefined) return false;
     if (now !== first) return true;
@@ -64,7 +84,8 @@ async function hasHeartbeat(path: string): Promise<boolean> {
   return false;
 }
 
-async function isHolderAlive(path: string, holder: Partial<LockHolder>): Promise<boolean> {
+/** Undefined if the holder's process cannot be identified from here. */
+function isProcessAlive(holder: Partial<LockHolder>): boolean | undefined {
   const self = createLockHolder();
   // Earlier releases wrote no boot id.
   const { pid, started, machine, pidNamespace, boot = self.boot } = holder;
@@ -78,7 +99,35 @@ async function isHolderAlive(path: string, holder: Partial<LockHolder>): Promise
     const now = readStartTime(pid);
     if (now !== null && typeof started === 'string') return now === started;
   }
-  return hasHeartbeat(path);
+  return undefined;
+}
+
+const isHolderAlive = async (path: string, holder: Partial<LockHolder>): Promise<boolean> =>
+  isProcessAlive(holder) ?? hasHeartbeat(path);
+
+/** Waits until a holder whose lock has been replaced can write no more. */
+async function evictHolder(holder: Partial<LockHolder>): Promise<void> {
+  if (isProcessAlive(holder) === true) attempt(() => process.kill(holder.pid!, 'SIGKILL'));
+  const pauseMs = limits.lockHeartbeatMs / 4;
+  for (let waited = 0; waited < limits.lockSilenceMs; waited += pauseMs) {
+    if (isProcessAlive(holder) === false) return;
+    await sleep(pauseMs);
+  }
+}
+
+/** Kills this process if a later attempt takes over its lock. Exit handlers would remove that attempt's files. */
+function yieldToSuccessor(path: string, holder: LockHolder): () => void {
+  const check = async () => {
+    const { run, launch } = parse(await readFile(path, 'utf8').catch(() => ''));
+    const isTaken = isHeld && run !== holder.run && supersedes(launch, holder.launch);
+    if (isTaken) process.kill(process.pid, 'SIGKILL');
+  };
+  let isHeld = true;
+  const timer = setInterval(() => void check(), limits.lockHeartbeatMs).unref();
+  return () => {
+    isHeld = false;
+    clearInterval(timer);
+  };
 }
 
 /** Removes a stale lock. If several processes race, only one removes it, and a fresh lock is put back. */
@@ -101,12 +150,14 @@ export function startHeartbeat(path: string): () => void {
 
 function holdLock(path: string, holder: LockHolder): Lock {
   const stopHeartbeat = startHeartbeat(path);
+  const stopYielding = holder.launch && yieldToSuccessor(path, holder);
   const isOurs = () => parse(attempt(() => readFileSync(path, 'utf8')) ?? '').run === holder.run;
   const remove = () => isOurs() && rmSync(path, { force: true });
   const cancelCleanup = onEarlyExit(remove);
   return {
     release() {
       stopHeartbeat();
+      stopYielding?.();
       cancelCleanup();
       remove();
     },
@@ -147,14 +198,21 @@ const triesMax = 10;
 export async function acquireLock(path: string): Promise<Lock | Partial<LockHolder>> {
   const self = createLockHolder();
   let holder: Partial<LockHolder> = {};
+  let evicted: Partial<LockHolder> | undefined;
   for (let tries = 0; tries < triesMax; tries++) {
-    if (await tryCreateLock(path, self)) return holdLock(path, self);
+    if (await tryCreateLock(path, self)) {
+      const lock = holdLock(path, self);
+      if (evicted) await evictHolder(evicted);
+      return lock;
+    }
     const text = await readFile(path, 'utf8').catch(() => undefined);
     if (text === undefined) continue; // released meanwhile
     // A holder that was killed may have written only a part of its JSON, and a crash leaves zeros.
     if (/^[^{\0]/.test(text)) throw new Error(`${path} is not a lock of Perpetuum`);
     holder = parse(text);
-    if (await isHolderAlive(path, holder)) return holder;
+    const isSelf = holder.pid === self.pid && isProcessAlive(holder) === true;
+    if (!isSelf && supersedes(self.launch, holder.launch)) evicted = holder;
+    else if (await isHolderAlive(path, holder)) return holder;
     await removeStaleLock(path, holder);
   }
   return holder;

@@ -2,6 +2,7 @@
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { join, relative, sep } from 'node:path';
 import { dropSystemPaths, isHiddenName } from '../../base/files/system-files.ts';
+import { createPinTest } from './pinned-folders.ts';
 
 /** A file that was named directly, or found in a named folder. */
 export type NamedFile = {
@@ -31,9 +32,10 @@ type Entry = { readonly name: string; readonly isFolder: boolean };
 /** Entries of a folder without hidden and system files. A link to a folder counts as a folder. */
 export async function listFolder(folder: string): Promise<readonly Entry[]> {
   const entries = await readdir(folder, { withFileTypes: true });
+  const isPinned = createPinTest(folder);
   return Promise.all(
     entries
-      .filter(({ name }) => !isHiddenName(name))
+      .filter(({ name }) => !isHiddenName(name) && isPinned(name))
       .map(async (entry) => {
         const isLinked = entry.isSymbolicLink() && (await isFolder(join(folder, entry.name)));
         return { name: entry.name, isFolder: isLinked || entry.isDirectory() };

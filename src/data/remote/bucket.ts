@@ -2,6 +2,7 @@
 // are sparse files in one temporary folder. No request is made for a part until its bytes are needed.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { createPinTest } from '../convert/pinned-folders.ts';
 import { reserveScratchBytes } from '../convert/scratch.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { RemoteFile } from '../../base/files/address.ts';
@@ -92,7 +93,9 @@ export async function openBucketAddress(
     if (isPrefix || !(thrown.cause instanceof ResponseError)) throw thrown;
     return undefined;
   });
-  if (listed?.parts.length) return createFolder(address, listed, context);
+  const isPinned = createPinTest(address);
+  const parts = listed?.parts.filter(({ path }) => isPinned(path));
+  if (parts?.length) return createFolder(address, { ...listed!, parts }, context);
   if (listed === undefined && opening !== undefined) return [[address, await opening]];
   const rule = `${address}: no data files were found, or all are empty`;
   throw new SystemError('ERR_DATA', `${rule}\ncheck the address`);

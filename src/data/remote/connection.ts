@@ -93,6 +93,7 @@ function createNetworkError(name: string, failed: HttpRequest, error: Error): Sy
   const problem = `${name}: cannot be ${done}: ${error.message}`;
   return new SystemError(chooseErrorCode(failed), `${problem}\ncheck the address and the network`, {
     cause: new RetriesExhausted(error.message),
+    isUnanswered: !isMisconfigured(error),
   });
 }
 

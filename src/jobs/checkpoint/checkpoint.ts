@@ -20,6 +20,8 @@ import type { Checkpointer, StateFiles } from '../../models/core/model.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
 import { createCheckpointer, hasAutoTrials, type SharedState } from './checkpointer.ts';
+import { writeLaunchRecord } from './launch-record.ts';
+import { describeLostCheckpoint } from './lost-checkpoint.ts';
 import { decodeSnapshot, encodeSnapshot } from './snapshot-codec.ts';
 import {
   modelCopyName,
@@ -128,7 +130,7 @@ const locateParts = (directory: string, folder: string) =>
 /** On rank 0: locks the folder, and reads its usable states. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
 async function openStates(job: CheckpointedJob, hooks: JobHooks, verify: typeof verifyStateFiles) {
   const { directory, fresh } = job.checkpoint;
-  const launchId = job.launch?.id;
+  const launchId = job.launch?.attempt === 0 ? undefined : job.launch?.id;
   const read = async (folder: string) => {
     const isRestart = fresh && launchId && (await hasStatesOfLaunch(folder, launchId));
     if (fresh && !isRestart) await removeStates(folder);
@@ -170,11 +172,14 @@ export function loadResumeInfo(
       const text = msg`resuming from the model in ${from}, as with --warm-start`;
       hooks.onEvent({ kind: 'facts', text });
     }
-    if (job.launch?.hasCheckpoint && opened?.states.length === 0) {
-      const what = msg`--checkpoint ${directory} is empty on the new rank 0, so the training starts over`;
-      const text = msg`${what}\nuse a folder that all hosts share, or s3://`;
-      hooks.onEvent({ kind: 'warning', text });
-    }
+    const written = localStates
+      .map((state) => state.written)
+      .sort()
+      .at(-1);
+    const lost =
+      opened && from === null && describeLostCheckpoint(job.launch, { directory, written });
+    if (lost) hooks.onEvent({ kind: 'warning', text: lost });
+    if (written !== undefined) hooks.launcher?.onCheckpoint(written);
     const states = await broadcastStates(comm, localStates);
     const [defaults = {}] = await comm.allGather(
       localStates[0] ? extractDefaults(localStates[0].identity) : {},
@@ -363,6 +368,7 @@ function openWriter(
       await withStates(directory, { needsContent: false }, (folder) =>
         writeState(folder, fullHeader, snapshot),
       );
+      hooks.launcher?.onCheckpoint(header.written);
       if (shouldAnnounce || isHeld)
         hooks.onEvent({ kind: 'facts', text: formatSavedNote(snapshot, directory) });
       shouldAnnounce = false;
@@ -445,5 +451,11 @@ export async function openJobCheckpoint(
     { world: resumed.world, kernels: context.kernels },
     context.hooks,
   );
-  return openCheckpoint(job, resumed, { ...context, identify });
+  const checkpoint = await openCheckpoint(job, resumed, { ...context, identify });
+  if (resumed.world.rank === 0 && job.launch !== undefined && job.launch.by !== 'launch') {
+    await writeLaunchRecord(job, job.checkpoint.directory, context.hooks).catch((thrown) =>
+      context.hooks.onEvent({ kind: 'warning', text: toFault(thrown).message }),
+    );
+  }
+  return checkpoint;
 }

@@ -2,7 +2,8 @@
 //
 //   hash of a path = XOR over its blocks of SHA-256(name of the file within the path, offset, bytes)
 //
-// Blocks have a fixed size, so the hash is the same on any number of hosts.
+// Blocks have a fixed size, so the hash is the same on any number of hosts. Of a table's folder only the parts that were read count:
+// other programs may be writing there.
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { join, relative } from 'node:path';
@@ -19,7 +20,7 @@ import type { JobHooks } from '../job.ts';
 /** `blockHash` is null for a pipe, or if a file is unreadable. */
 export type DataHash = { readonly bytes: number; readonly blockHash: string | null };
 
-type Access = Pick<JobHooks, 'signal' | 'remote'>;
+type Access = Pick<JobHooks, 'signal' | 'remote' | 'fileLists'>;
 /** `name`: the rest of the file's path, if the data is a folder. `start`: the bytes of the files before it. */
 type Block = Range & { readonly name: string; readonly start: number };
 
@@ -28,14 +29,18 @@ const blockBytes = 2 ** 20;
 
 async function listBlocks(
   path: string,
-  { remote }: Access,
+  { remote, fileLists }: Access,
   scope: HashScope,
 ): Promise<readonly Block[]> {
   const blocks: Block[] = [];
   const localPath = toLocalPath(remote, path);
+  const names =
+    localPath === path ? fileLists?.get(path)?.parts.flatMap(({ inner }) => inner ?? []) : [];
+  const parts = new Set(names);
   let start = 0;
   for await (const file of walkFiles(localPath, scope)) {
     const name = toHashedName(relative(localPath, file.path), scope);
+    if (parts.size > 0 && name !== '' && !parts.has(name)) continue;
     const { bytes } = file;
     for (let first = 0; first < bytes; first += blockBytes) {
       blocks.push({ name, start, first, last: Math.min(bytes, first + blockBytes) });
@@ -128,13 +133,14 @@ export async function hashData(
   };
 }
 
-/** The hashes with the scope `all`, computed by this host alone. Undefined if they are those of `hashData`. */
-export async function hashAllFiles(paths: readonly string[], access: Access) {
-  const blocks = await listBlocksByPath(paths, access, 'all');
+/** The hashes of all files in `scope`, read or not, computed by this host alone. Undefined if they are those of `hashData`. */
+export async function hashAllFiles(paths: readonly string[], access: Access, scope: HashScope) {
+  const named = scope === 'all' ? paths : dropSystemPaths(paths);
+  const blocks = await listBlocksByPath(named, { ...access, fileLists: undefined }, scope);
   if (isDeepStrictEqual(blocks, await listBlocksByPath(dropSystemPaths(paths), access, 'data')))
     return undefined;
   const hashes: DataHash[] = [];
-  for (const [i, path] of paths.entries())
+  for (const [i, path] of named.entries())
     hashes.push(toDataHash(blocks[i]!, await hashBlocks(path, blocks[i]!, access)));
   return hashes;
 }

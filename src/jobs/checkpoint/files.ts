@@ -269,11 +269,15 @@ export async function removeUnfinished(directory: string): Promise<void> {
   );
 }
 
+/** See launch-record.ts. */
+export const launchRecordName = '.launch.json';
+
 /** Removes all states, and the folder if nothing else is in it. */
 export async function removeStates(directory: string): Promise<void> {
   await remove(directory, await listStates(directory));
   await removeUnfinished(directory).catch(() => undefined);
-  await rm(join(directory, modelCopyName), { recursive: true, force: true });
+  for (const name of [modelCopyName, launchRecordName])
+    await rm(join(directory, name), { recursive: true, force: true });
   await rmdir(directory).catch(() => undefined);
 }
 

@@ -76,7 +76,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
 /** A JSON round trip, so that a live job compares equal to a saved one. */
 const normalizeJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value)) as unknown;
 
-type Access = Pick<JobHooks, 'signal' | 'remote'>;
+type Access = Pick<JobHooks, 'signal' | 'remote' | 'fileLists'>;
 
 /** @throws the reason of `signal` if it stops the run meanwhile */
 async function hashFiles(
@@ -188,11 +188,12 @@ export async function prepareIdentity(
       ? complete(await hashFiles(paths, access))
       : (identity ??= compute()));
     if (saved === undefined || isDeepStrictEqual(saved.data, now.data)) return now;
-    // The state may be of a release that hashed every file.
-    const data = await (hasWholeFiles
-      ? hashFiles(paths, access, 'all')
-      : hashAllFiles(paths, access));
-    return { ...now, data: data ?? now.data };
+    // The state may be of a release that also hashed files that are not read.
+    for (const scope of hasWholeFiles ? (['all'] as const) : (['data', 'all'] as const)) {
+      const data = await (hasWholeFiles ? hashFiles : hashAllFiles)(paths, access, scope);
+      if (data && isDeepStrictEqual(saved.data, data)) return { ...now, data };
+    }
+    return now;
   };
 }
 

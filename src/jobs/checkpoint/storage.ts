@@ -36,6 +36,7 @@ import {
   toPartsFolder,
   isPartFile,
   isState,
+  launchRecordName,
   prepareNextFolder,
   removeStates,
   removeUnfinished,
@@ -111,8 +112,10 @@ async function syncToBucket(address: string, folder: string, before: StateList):
     now.set(name, known ?? (await listPartFiles(join(folder, name))));
     if (known === undefined) await sendFile(address, name, join(folder, name));
   }
-  if (names === undefined) await removeFile(address, listName);
-  else await sendStateList(address, now);
+  if (names === undefined) {
+    await removeFile(address, listName);
+    await removeFile(address, launchRecordName).catch(() => undefined);
+  } else await sendStateList(address, now);
   const current = new Set(flattenList(now));
   const obsolete = flattenList(before).filter((name) => !current.has(name));
   for (const name of obsolete) await removeFile(address, name).catch(() => undefined);

@@ -20,7 +20,7 @@ export const namesByFolder = {
   parts:
     /^(?:_committed_perpetuum|\.?(?:_started|(?:part|staged)-\d+-\d+)-perpetuum-[\da-f]{12}(?:\.(?:txt|csv|jsonl|parquet|arrow))?(?:\.gz)?)(?:\.new-[\da-f]{16})?$/,
   checkpoint:
-    /^run-\d+-\d+\.(state|parts)|^\.training\.lock|^(run-0\.model|unfinished-model|states\.json)$/,
+    /^run-\d+-\d+\.(state|parts)|^\.(training\.lock|launch\.json)|^(run-0\.model|unfinished-model|states\.json)$/,
   record: /^host-\d+$/,
   spill: /^perpetuum-[0-9a-f]{12}$/,
   log: /^events(-\d+)?(\.attempt-\d+)?\.jsonl$|^run\.(json|lock)|^events\.out\.tfevents/,

@@ -113,7 +113,7 @@ export async function joinHosts(
     return world;
   } catch (cause) {
     const isMissed = cause instanceof SystemError && cause.code === 'ERR_PEER_LOST';
-    if (!isMissed || job.launch?.isKubernetesJob !== true) throw cause;
+    if (!isMissed || job.launch?.by !== 'kubernetes') throw cause;
     // The Job replaces a pod that lost a peer without counting it, so pods that never meet would restart for ever.
     throw new SystemError('ERR_TIMEOUT', getMessage(cause), { cause });
   }

@@ -5,9 +5,10 @@ import { randomBytes } from 'node:crypto';
 import { wantsWideTiles } from '../../base/revectorizer.ts';
 import { gainsFromWideTiles } from '../host/dense.ts';
 import { bindAddress } from '../../base/cluster-config.ts';
-import type { DistributedJob } from '../job.ts';
+import { maxBy } from '../../base/lists.ts';
+import type { DistributedJob, LaunchInfo } from '../job.ts';
 import type { FromHost } from './channel.ts';
-import type { LauncherOutput } from './launcher-machine.ts';
+import type { RestartOutput } from './restart-machine.ts';
 import { createLinePrefix, LinePrefixer, isHostSpecific } from './line-prefix.ts';
 import { countRankThreads, usesSsh, type LaunchPlan, type RankPlan } from './plan.ts';
 import { forkRank, type RankListener, type RankProcess } from './rank-process.ts';
@@ -23,6 +24,8 @@ export type AttemptSettings = {
   readonly insecure: boolean;
   readonly joinTimeoutMs: number;
   readonly getThreadsMax: () => number;
+  /** `cores`: those of the attempt's largest machine. */
+  readonly describeLaunch: (cores: number) => LaunchInfo | undefined;
   readonly renderer: Renderer;
   readonly err: NodeJS.WriteStream;
 };
@@ -53,7 +56,7 @@ export function createRankStarter(
   plan: LaunchPlan,
   { hostEntry, startHost, ssh, job }: HostProgram & { readonly job: DistributedJob },
 ): RankStarter {
-  const code = usesSsh(plan) ? packCode(hostEntry) : Buffer.alloc(0);
+  const code = usesSsh(plan) ? packCode(hostEntry) : undefined;
   const start = {
     entry: entryName(hostEntry),
     cwd: process.cwd(),
@@ -62,13 +65,13 @@ export function createRankStarter(
   };
   return (rank, listener) => {
     if (rank.ssh === undefined) return forkRank(startHost(), listener, 'a host process');
-    return startRemoteRank({ ssh, host: rank.ssh, code, ...start }, listener);
+    return startRemoteRank({ ssh, host: rank.ssh, code: code!, ...start }, listener);
   };
 }
 
 type RankOutput = Extract<
-  LauncherOutput,
-  { readonly kind: 'start' | 'sendJob' | 'sendStop' | 'sendKeep' | 'sendPause' | 'kill' | 'show' }
+  RestartOutput,
+  { readonly kind: 'start' | `send${string}` | 'kill' | 'show' }
 >;
 
 export class Attempt {
@@ -107,6 +110,8 @@ export class Attempt {
         return host?.send({ kind: 'keep' });
       case 'sendPause':
         return host?.send({ kind: 'pause' });
+      case 'sendCommit':
+        return host?.send({ kind: 'commit' });
       case 'kill':
         return host?.kill();
       case 'show': {
@@ -157,10 +162,11 @@ export class Attempt {
   }
 
   #createJob(rank: RankPlan, cores: number, port: number): DistributedJob {
-    const { secret, insecure, joinTimeoutMs, getThreadsMax } = this.#settings;
+    const { secret, insecure, joinTimeoutMs, getThreadsMax, describeLaunch } = this.#settings;
+    const launch = describeLaunch(maxBy(this.#processes, (host) => host.cores()));
     const threads = Math.min(countRankThreads(rank, cores), getThreadsMax());
     const size = this.#plan.ranks.length;
-    if (size === 1) return { ...this.#job, threads };
+    if (size === 1) return { ...this.#job, threads, launch };
     const rankZero = { host: this.#plan.rankZeroHost, port };
     const cluster = {
       rank: rank.rank,
@@ -176,6 +182,6 @@ export class Attempt {
       portRange: this.#plan.portRange,
       hostNames: this.#plan.ranks.map(({ host }) => host),
     };
-    return { ...this.#job, threads, cluster };
+    return { ...this.#job, threads, launch, cluster };
   }
 }

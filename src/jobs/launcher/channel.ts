@@ -3,7 +3,10 @@
 //
 //   monitor                       host
 //            <------ ready             it listens
+//   check    ------>                   a host that stands by compares its files with those of the launch
+//            <------ checked           or `unfit`
 //   job      ------>
+//            <------ inventory         the first rank 0 of a launch has listed the files
 //            <------ event …           JobEvents, in order
 //            <------ alive             heartbeat, every limits.aliveMs
 //            <------ folder            a temporary folder that the host is about to create
@@ -11,19 +14,26 @@
 //            <------ ending            or, if `after` is set, the job finishes its pass
 //   keep     ------>                   asks for a checkpoint after the pass
 //            <------ loaded            a job with checkpoints has read its data
+//            <------ checkpointed      rank 0 has written or found a checkpoint
 //   pause    ------>                   asks for a checkpoint after the pass, and to wait there for `stop`
 //            <------ paused            a stop now loses no finished pass
 //            <------ notice            the host has received SIGTERM, and goes on working
 //   taken    ------>                   a chunk of output has been written to standard output
+//            <------ result            rank 0 is about to save the model
+//   commit   ------>                   it may do so
 //            <------ done | fault      exactly one, the last message; then the host exits
+//            <------ unfit             in place of `fault`, if the host has failed its check
 //
 // If the channel closes, the host has lost its monitor and exits.
 import type { Fault } from '../../base/errors.ts';
 import type { EarlyEnd } from '../../base/signals.ts';
-import type { Job, JobDone, JobEvent } from '../job.ts';
+import type { Inventory } from '../../data/data-files.ts';
+import type { DistributedJob, Job, JobDone, JobEvent, TrainDone } from '../job.ts';
 
 export type ToHost =
   | { readonly kind: 'job'; readonly job: Job }
+  | { readonly kind: 'check'; readonly job: DistributedJob }
+  | { readonly kind: 'commit' }
   | { readonly kind: 'keep' }
   | { readonly kind: 'pause' }
   | { readonly kind: 'taken' }
@@ -37,8 +47,12 @@ export type FromHost =
   /** The training ends after its pass, and gives its result. */
   | { readonly kind: 'ending' }
   | { readonly kind: 'loaded' }
-  /** `hasCheckpoint` is false if the training had not begun. */
-  | { readonly kind: 'paused'; readonly hasCheckpoint: boolean }
+  | { readonly kind: 'paused' }
+  | { readonly kind: 'checked' }
+  | { readonly kind: 'inventory'; readonly inventory: Inventory }
+  | { readonly kind: 'checkpointed'; readonly written: string }
+  | { readonly kind: 'result'; readonly result: Partial<TrainDone> }
+  | { readonly kind: 'unfit'; readonly fault: Fault }
   | { readonly kind: 'notice' }
   | { readonly kind: 'event'; readonly event: JobEvent }
   | { readonly kind: 'done'; readonly done: JobDone }

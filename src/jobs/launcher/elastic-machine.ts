@@ -5,12 +5,15 @@
 //    │   ▲                                  │
 //    │   └── a pause, a notice, a loss ─────┘
 //    └── timeout, signal, deadline ──▶ exit
+//
+// Once the files of the launch are known, a host stands by only after it has checked its own against them.
 import type { Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { joinMessages, msg, splitLines, type Message } from '../../base/message.ts';
+import { formatMessage, joinMessages, msg, splitLines, type Message } from '../../base/message.ts';
 import { brokenPipeCode } from '../../base/signals.ts';
 import type { FromHost } from './channel.ts';
 import type { LauncherInput } from './launcher-machine.ts';
+import type { Ledger } from './ledger.ts';
 import { Membership, type MembershipInput, type MembershipOutput } from './membership.ts';
 import type { RankEnd } from './monitor-machine.ts';
 import { describeExit } from './exit-diagnosis.ts';
@@ -36,11 +39,13 @@ export type StandbyInput =
   | { readonly kind: 'standbyExit'; readonly member: number; readonly end: RankEnd };
 
 export type ElasticOutput =
-  | RestartOutput
+  | Exclude<RestartOutput, { readonly kind: 'setAside' }>
+  /** Ask a host that stands by to check its files. */
+  | { readonly kind: 'check'; readonly member: number }
   | Extract<MembershipOutput, { readonly kind: 'connect' | 'disconnect' }>
   /** The attempt's processes are gone. A `restart` or `resize` follows when enough hosts are up. */
   | { readonly kind: 'release' }
-  | { readonly kind: 'note'; readonly text: Message };
+  | { readonly kind: 'note' | 'caution'; readonly text: Message };
 
 type NextAttempt = Extract<RestartOutput, { readonly kind: 'restart' | 'resize' }>;
 type Outputs = readonly ElasticOutput[];
@@ -57,6 +62,12 @@ export class ElasticMachine {
   #members: readonly number[] = [];
   /** Why each host was last found absent. */
   readonly #absences = new Map<number, Message>();
+  /** The reasons that have been shown for each host, without their numbers. */
+  readonly #reported = new Map<number, Set<string>>();
+  /** Hosts that were ever set aside. Taking part does not show that their reasons are over. */
+  readonly #suspects = new Set<number>();
+  /** Hosts that were ready before the files of the launch were known. */
+  readonly #unchecked = new Set<number>();
   /** Counted in ticks, so that a suspended launcher does not time out. */
   #nowMs = 0;
   #isOver = false;
@@ -74,8 +85,8 @@ export class ElasticMachine {
     return this.#restarts.threadsMax;
   }
 
-  get history(): RestartMachine['history'] {
-    return this.#restarts.history;
+  get ledger(): Ledger {
+    return this.#restarts.ledger;
   }
 
   step(input: LauncherInput | StandbyInput): Outputs {
@@ -94,9 +105,27 @@ export class ElasticMachine {
     return isTick ? [...outputs, ...this.#inform({ kind: 'tick' })] : outputs;
   }
 
-  #onStandby(member: number, { kind }: FromHost): Outputs {
+  #onStandby(member: number, message: FromHost): Outputs {
+    const { kind } = message;
     if (kind === 'notice') return this.#onNotice(member);
-    return this.#inform({ kind: kind === 'ready' ? kind : 'alive', member });
+    if (kind === 'unfit' || kind === 'fault')
+      return [...this.#setAside(member, message.fault), ...this.#inform({ kind: 'unfit', member })];
+    if (kind !== 'ready')
+      return this.#inform({ kind: kind === 'checked' ? 'ready' : 'alive', member });
+    if (this.ledger.history.inventory !== undefined) return this.#check(member);
+    this.#unchecked.add(member);
+    return this.#inform({ kind, member });
+  }
+
+  #check(member: number): Outputs {
+    this.#unchecked.delete(member);
+    return [{ kind: 'check', member }, ...this.#inform({ kind: 'checking', member })];
+  }
+
+  #setAside(member: number, { message }: Fault): Outputs {
+    this.#suspects.add(member);
+    this.#absences.set(member, msg`${this.#config.hosts[member]}: ${splitLines(message)[0]}`);
+    return this.#report(member, 'caution', 'the host is set aside, and will be tried again');
   }
 
   #onNotice(member: number): Outputs {
@@ -105,16 +134,24 @@ export class ElasticMachine {
   }
 
   #stepAttempt(input: LauncherInput): Outputs {
-    const outputs = this.#restarts.step(input);
-    const at = outputs.findIndex(isNextAttempt);
-    if (at >= 0) {
-      this.#next = outputs.find(isNextAttempt);
-      return [...outputs.slice(0, at), { kind: 'release' }, ...this.#inform({ kind: 'ended' })];
+    const outputs: ElasticOutput[] = [];
+    let blamed: readonly number[] = [];
+    for (const output of this.#restarts.step(input)) {
+      if (isNextAttempt(output)) {
+        this.#next = output;
+        return [...outputs, { kind: 'release' }, ...this.#inform({ kind: 'ended', blamed })];
+      }
+      if (output.kind === 'setAside') {
+        blamed = output.members;
+        outputs.push(...blamed.flatMap((member) => this.#setAside(member, output.fault)));
+      } else outputs.push(output);
     }
     this.#isOver = outputs.at(-1)?.kind === 'exit';
     if (input.kind !== 'message') return outputs;
     const { rank, message } = input;
     if (message.kind === 'notice') return [...outputs, ...this.#onNotice(this.#members[rank]!)];
+    if (message.kind === 'inventory')
+      return [...outputs, ...[...this.#unchecked].flatMap((member) => this.#check(member))];
     const isLoaded = rank === 0 && message.kind === 'loaded';
     return isLoaded ? [...outputs, ...this.#inform({ kind: 'loaded' })] : outputs;
   }
@@ -130,7 +167,8 @@ export class ElasticMachine {
 
   #end(verdict: Verdict): Outputs {
     this.#isOver = true;
-    return createFinalOutputs(verdict);
+    const { code, fault } = verdict;
+    return createFinalOutputs({ code, ...(fault && { fault: this.ledger.completeFault(fault) }) });
   }
 
   #inform(input: MembershipInput): Outputs {
@@ -143,11 +181,11 @@ export class ElasticMachine {
     switch (output.kind) {
       case 'connect':
       case 'disconnect':
+        this.#unchecked.delete(output.member);
         return [output];
-      case 'unreachable': {
-        const text = msg`${this.#describeAbsence(output.member)}; it joins when it answers`;
-        return [{ kind: 'note', text }];
-      }
+      case 'unreachable':
+        if (output.isSilent) this.#absences.delete(output.member);
+        return this.#report(output.member, 'note', 'it joins when it answers');
       case 'waiting': {
         const text = msg`waiting up to ${output.timeoutMs / 1000} s for --min-hosts ${hostsMin}`;
         return [{ kind: 'note', text }];
@@ -156,18 +194,33 @@ export class ElasticMachine {
         if (!this.#restarts.canPause) return [];
         const names = output.members.map((member) => hosts[member]).join(', ');
         const text = `${names} will join at the next checkpoint`;
-        return [{ kind: 'note', text }, ...this.#restarts.step({ kind: 'pause' })];
+        return [{ kind: 'note', text }, ...(this.#restarts.step({ kind: 'pause' }) as Outputs)];
       }
       case 'begin': {
         const { members } = output;
         const next = { ...this.#next!, members };
         [this.#next, this.#members] = [undefined, members];
-        for (const member of members) this.#absences.delete(member);
-        return [next, ...this.#restarts.beginOn(members)];
+        for (const member of members) {
+          this.#absences.delete(member);
+          this.#unchecked.delete(member);
+          if (!this.#suspects.has(member)) this.#reported.delete(member);
+        }
+        return [next, ...(this.#restarts.beginOn(members) as Outputs)];
       }
       case 'timeout':
         return this.#end(createVerdict(this.#createTimeoutFault(output)));
     }
+  }
+
+  /** Shows why a host is absent, unless that reason has been shown. */
+  #report(member: number, kind: 'note' | 'caution', outlook: string): Outputs {
+    const reason = this.#describeAbsence(member);
+    // Ports and the size of a growing copy differ from try to try.
+    const key = formatMessage(reason).replace(/\d+/g, '');
+    const reported = this.#reported.get(member) ?? new Set();
+    if (reported.has(key) || reported.size === limits.hostReasonsMax) return [];
+    this.#reported.set(member, reported.add(key));
+    return [{ kind, text: msg`${reason}; ${outlook}` }];
   }
 
   #describeAbsence(member: number): Message {

@@ -11,6 +11,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
+import type { LaunchInfo } from '../job.ts';
 import { expandNodes } from './node-list.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
@@ -41,6 +42,19 @@ export type RankEnvironment = {
 
 /** The variable in which the manifest of `launch --kubernetes` passes the uid of its Job. */
 export const jobUidVariable = 'PERPETUUM_JOB_UID';
+
+/** The job of a scheduler that restarts it. `attempt` counts from 0. */
+export type SchedulerJob = Pick<LaunchInfo, 'by' | 'id' | 'attempt'>;
+
+/** Undefined if no such scheduler has started this process. torchrun may run within a Slurm job, and both restart it. */
+export function readSchedulerJob(variables: Variables): SchedulerJob | undefined {
+  const uid = variables[jobUidVariable];
+  if (uid) return { by: 'kubernetes', id: uid };
+  const id = variables['SLURM_JOB_ID'] ?? variables['TORCHELASTIC_RUN_ID'];
+  const count = (name: string) => Number(variables[name]) || 0;
+  const attempt = count('SLURM_RESTART_COUNT') * 2 ** 20 + count('TORCHELASTIC_RESTART_COUNT');
+  return id ? { by: 'scheduler', id, attempt } : undefined;
+}
 
 /** Largest id of an ordinary Slurm step. The batch script and other special steps have larger ids. */
 const stepIdMax = 4_294_967_000;

@@ -7,7 +7,7 @@ import { limits } from '../../base/limits.ts';
 import { watchTempFolders } from '../../base/temp-folders.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import type { EarlyEnd } from '../../base/signals.ts';
-import type { Job, JobDone, JobEvent, JobHooks } from '../job.ts';
+import type { DistributedJob, Job, JobDone, JobEvent, JobHooks } from '../job.ts';
 import type { FromHost, ToHost } from './channel.ts';
 
 export type HostEnvironment = {
@@ -16,6 +16,8 @@ export type HostEnvironment = {
   /** Ends the process and every thread in it, at once. */
   readonly exit: (code: number) => void;
   readonly runJob: (job: Job, hooks: JobHooks) => Promise<JobDone>;
+  /** Rejects if this host cannot take part in the job. */
+  readonly checkHost?: (job: DistributedJob, hooks: JobHooks) => Promise<unknown>;
   /** Over ssh: the folder that the code was unpacked into. The host removes it when the remote agent is gone. */
   readonly folder: string | undefined;
 };
@@ -102,19 +104,20 @@ class Requests {
   };
 
   #pause: (() => void) | undefined;
+  #commit: (() => void) | undefined;
   readonly #send: (message: FromHost) => void;
 
   constructor(send: (message: FromHost) => void) {
     this.#send = send;
   }
 
-  readonly hooks: Pick<JobHooks, 'onCanEndEarly' | 'onCanCheckpoint' | 'onCanPause' | 'onPaused'> =
+  readonly #hooks: Pick<JobHooks, 'onCanEndEarly' | 'onCanCheckpoint' | 'onCanPause' | 'onPaused'> =
     {
       onCanPause: (handler) => {
         this.#pause = handler;
         this.#send({ kind: 'loaded' });
       },
-      onPaused: () => this.#send({ kind: 'paused', hasCheckpoint: true }),
+      onPaused: () => this.#send({ kind: 'paused' }),
       onCanEndEarly: (handler) => {
         this.#end = handler;
       },
@@ -124,20 +127,42 @@ class Requests {
       },
     };
 
+  /** Only a job that `launch` may restart gets `launcher`. `end` sends the last message. */
+  createHooks(job: Job, end: (message: FromHost) => void): Partial<JobHooks> {
+    if (!('launch' in job) || job.launch?.by !== 'launch') return this.#hooks;
+    const isRankZero = (job.cluster?.rank ?? 0) === 0;
+    const launcher: JobHooks['launcher'] = {
+      onInventory: (inventory) => this.#send({ kind: 'inventory', inventory }),
+      onCheckpoint: (written) => this.#send({ kind: 'checkpointed', written }),
+      onUnfit: (fault) => end({ kind: 'unfit', fault }),
+      requestCommit: (result) =>
+        new Promise((resolve) => {
+          if (!isRankZero) return resolve();
+          this.#commit = resolve;
+          this.#send({ kind: 'result', result });
+        }),
+    };
+    return { ...this.#hooks, launcher };
+  }
+
+  commit(): void {
+    this.#commit?.();
+  }
+
   /** Asks for an end after the pass; returns the reason if the request is refused. */
   end(by: EarlyEnd): string | undefined {
     return this.#end(by);
   }
 
   /** Asks for a checkpoint. */
-  checkpoint(): void {
+  keep(): void {
     this.#checkpoint();
   }
 
   /** Asks for a checkpoint, and to wait there. A job that is still reading its data has nothing to save. */
   pause(): void {
     if (this.#pause) this.#pause();
-    else this.#send({ kind: 'paused', hasCheckpoint: false });
+    else this.#send({ kind: 'paused' });
   }
 }
 
@@ -163,23 +188,34 @@ function startReporting(
   send({ kind: 'ready' });
 }
 
+/** The answer to a `check`. */
+function runCheck(job: DistributedJob, { checkHost }: HostEnvironment): Promise<FromHost> {
+  return new Promise((resolve) => {
+    const refuse = (thrown: unknown) => resolve({ kind: 'unfit', fault: toFault(thrown) });
+    const late = `it has not read the job's files within ${limits.hostCheckMs / 1000} s`;
+    setTimeout(() => refuse(new SystemError('ERR_TIMEOUT', late)), limits.hostCheckMs).unref();
+    const hooks = { onEvent: () => undefined, signal: new AbortController().signal };
+    Promise.resolve(checkHost?.(job, hooks)).then(() => resolve({ kind: 'checked' }), refuse);
+  });
+}
+
 /** Serves the monitor until the job has ended in any way. */
-export function serveMonitor({ channel, exit, runJob, folder }: HostEnvironment): void {
+export function serveMonitor(environment: HostEnvironment): void {
+  const { channel, exit, runJob } = environment;
   const abort = new AbortController();
-  let defaultCode: ErrorCode = 'ERR_INTERNAL';
+  const { signal } = abort;
+  let code: ErrorCode = 'ERR_INTERNAL';
   let ending = false;
   const send = createSender(channel);
   const events = new EventSender(send);
-  const end = (message: FromHost, code: number) => {
+  const end = (message: FromHost) => {
     if (ending) return;
     ending = true;
     events.flush();
-    send(message, () => exit(code));
+    send(message, () => exit(message.kind === 'done' ? 0 : 1));
   };
-  const fail = (thrown: unknown) => {
-    const fault = toFault(thrown, isInternalBug(thrown) ? 'ERR_INTERNAL' : defaultCode);
-    end({ kind: 'fault', fault }, 1);
-  };
+  const fail = (thrown: unknown) =>
+    end({ kind: 'fault', fault: toFault(thrown, isInternalBug(thrown) ? 'ERR_INTERNAL' : code) });
   const requests = new Requests(send);
   /** Asks the job to finish early with its current state. Returns whether it agrees. */
   const tryEndEarly = (by: EarlyEnd): boolean => {
@@ -189,22 +225,20 @@ export function serveMonitor({ channel, exit, runJob, folder }: HostEnvironment)
     return refusal === undefined;
   };
   const run = async (job: Job) => {
-    defaultCode = defaultErrorCode(job);
+    code = defaultErrorCode(job);
     const onEvent = (event: JobEvent) => {
       isFinished ||= event.kind === 'finished';
       if (!ending) events.offer(event, performance.now());
     };
     try {
       const outputDrained = () => events.drained();
-      const hooks = { onEvent, outputDrained, signal: abort.signal, ...requests.hooks };
-      const done = await runJob(job, hooks);
-      end({ kind: 'done', done }, 0);
+      const hooks = { ...requests.createHooks(job, end), onEvent, outputDrained, signal };
+      end({ kind: 'done', done: await runJob(job, hooks) });
     } catch (thrown) {
       fail(thrown);
     }
   };
-  let started = false;
-  let isFinished = false;
+  let [started, isFinished] = [false, false];
   const stop = () => {
     abort.abort();
     // A stopping job does not wait for its output to be read.
@@ -218,18 +252,15 @@ export function serveMonitor({ channel, exit, runJob, folder }: HostEnvironment)
   channel.on('message', (message: ToHost) => {
     if (message.kind === 'stop') {
       if (message.after === undefined || !tryEndEarly(message.after)) stop();
-    } else if (message.kind === 'keep') {
-      requests.checkpoint();
-    } else if (message.kind === 'pause') {
-      requests.pause();
-    } else if (message.kind === 'taken') {
-      events.taken(1);
-    } else if (!started && !abort.signal.aborted) {
+    } else if (message.kind === 'taken') events.taken(1);
+    else if (message.kind === 'check') void runCheck(message.job, environment).then(send);
+    else if (message.kind !== 'job') requests[message.kind]();
+    else if (!started && !signal.aborted) {
       started = true;
       void run(message.job);
     }
   });
-  if (!exitWithMonitor({ channel, exit, folder })) return;
+  if (!exitWithMonitor(environment)) return;
   channel.on('uncaughtException', fail);
   channel.on('unhandledRejection', fail);
   startReporting(channel, send);

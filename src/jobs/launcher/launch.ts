@@ -7,6 +7,7 @@
 //           job, stop     ▼ │    events, done | fault       (channel.ts)
 //                   host process × N
 //                     forked, or over ssh (remote/protocol.ts)
+import { randomUUID } from 'node:crypto';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
@@ -25,7 +26,15 @@ import {
 import type { FromHost } from './channel.ts';
 import { ElasticMachine, type ElasticOutput } from './elastic-machine.ts';
 import type { LauncherInput } from './launcher-machine.ts';
-import { listHosts, restrictPlan, usesSsh, type LaunchPlan, type RankPlan } from './plan.ts';
+import {
+  listHosts,
+  planGrowth,
+  restrictPlan,
+  usesSsh,
+  type LaunchPlan,
+  type RankPlan,
+} from './plan.ts';
+import { LoginQueue } from './remote/login-queue.ts';
 import type { Renderer } from './renderer.ts';
 import { deliverReport, type ReportTargets } from './reports.ts';
 import { restartEvent, resizeEvent, RestartMachine } from './restart-machine.ts';
@@ -71,8 +80,11 @@ export function checkElasticJob({ minHosts }: LaunchPlan, job: DistributedJob): 
   throw new SystemError('ERR_CONFIG', message);
 }
 
+const countAllowedRestarts = ({ plan, job, restartsMax }: LaunchOptions): number =>
+  restartsMax ?? (savesCheckpoints(job) || plan.spares.length ? limits.restartsDefault : 0);
+
 function createMachine(options: LaunchOptions): RestartMachine | ElasticMachine {
-  const { plan, job, isCustomProgram, deadlineMs, restartsMax, joinTimeoutMs } = options;
+  const { plan, job, isCustomProgram, deadlineMs, joinTimeoutMs } = options;
   const { minHosts } = plan;
   const [hosts, hasCheckpoints] = [listHosts(plan), savesCheckpoints(job)];
   // A signal to the launcher's process group reaches its local hosts, too. Only an elastic run takes that for a notice.
@@ -83,12 +95,14 @@ function createMachine(options: LaunchOptions): RestartMachine | ElasticMachine 
     spares: plan.spares.length,
     preemptible: hosts.flatMap((host, member) => (isPreemptible(host) ? [member] : [])),
     port: plan.port,
+    waitsForAll: usesSsh(plan),
+    out: job.command === 'train' ? job.out : undefined,
     isCustomProgram,
     hasCheckpoints,
     ...(job.command !== 'train' && { activity: activities[job.command] }),
     deadlineMs,
     silentTicksMax: limits.hostSilenceMs / limits.aliveMs,
-    restartsMax: restartsMax ?? (hasCheckpoints || plan.spares.length ? limits.restartsDefault : 0),
+    restartsMax: countAllowedRestarts(options),
   };
   return minHosts === undefined
     ? new RestartMachine(config)
@@ -96,16 +110,30 @@ function createMachine(options: LaunchOptions): RestartMachine | ElasticMachine 
 }
 
 /** Settings shared by all attempts. */
-function createSettings(options: LaunchOptions, getThreadsMax: () => number): AttemptSettings {
+function createSettings(
+  options: LaunchOptions,
+  machine: RestartMachine | ElasticMachine,
+  logins: LoginQueue,
+): AttemptSettings {
   const { plan, secret, insecure, joinTimeoutMs = limits.joinTimeoutMs, renderer } = options;
   // Links within this machine need no encryption, but processes are still authenticated.
   const isLocal = !usesSsh(plan) && isLoopback(plan.rankZeroHost);
+  const start = options.system?.start ?? createRankStarter(plan, options);
+  const id = randomUUID();
+  const mayRestart = savesCheckpoints(options.job) || countAllowedRestarts(options) > 0;
   return {
-    start: options.system?.start ?? createRankStarter(plan, options),
+    start: (host, listener) =>
+      host.ssh === undefined
+        ? start(host, listener)
+        : logins.start(host.ssh, (own) => start(host, own), listener),
+    describeLaunch: (cores) =>
+      mayRestart
+        ? { by: 'launch', id, ...machine.ledger.history, planned: planGrowth(plan, cores) }
+        : undefined,
     secret: secret ?? generateSecret(),
     insecure: insecure || (secret === undefined && isLocal),
     joinTimeoutMs,
-    getThreadsMax,
+    getThreadsMax: () => machine.threadsMax,
     renderer,
     err: options.streams.err,
   };
@@ -121,6 +149,7 @@ class Launcher {
   readonly #options: LaunchOptions;
   readonly #machine: RestartMachine | ElasticMachine;
   readonly #settings: AttemptSettings;
+  readonly #logins = new LoginQueue();
   readonly #notifier: WatcherNotifier;
   readonly #grace: Pick<Alarm, 'set' | 'clear'>;
   readonly #causeGrace: Pick<Alarm, 'set' | 'clear'>;
@@ -141,7 +170,7 @@ class Launcher {
     const createAlarm = system?.createAlarm ?? ((callback) => new Alarm(callback));
     this.#grace = createAlarm(() => this.#feed({ kind: 'graceOver' }));
     this.#causeGrace = createAlarm(() => this.#feed({ kind: 'causeOver' }));
-    this.#settings = createSettings(options, () => machine.threadsMax);
+    this.#settings = createSettings(options, machine, this.#logins);
     this.#notifier = new WatcherNotifier(watcher);
     if (machine instanceof ElasticMachine) {
       this.#standbys = new StandbyPool({
@@ -157,6 +186,7 @@ class Launcher {
       if (input.kind === 'tick') {
         this.#attempt?.sendHeartbeat();
         this.#standbys?.sendHeartbeat();
+        this.#logins.tick();
         this.#options.renderer.tick();
       }
       this.#feed(input);
@@ -165,7 +195,8 @@ class Launcher {
   }
 
   #feed(input: LauncherInput): void {
-    this.#run(() => this.#machine.step(input));
+    // Only an elastic launch sets hosts aside, and its machine handles that itself.
+    this.#run(() => this.#machine.step(input) as readonly ElasticOutput[]);
   }
 
   /** A step begins only when all outputs of the one before have been executed. */
@@ -196,9 +227,7 @@ class Launcher {
       ended: (rank, end) => this.#feed({ kind: 'exit', rank, end }),
     };
     const plan = restrictPlan(this.#options.plan, members);
-    const { job } = this.#options;
-    const launch = job.launch && { ...job.launch, ...this.#machine.history };
-    this.#attempt = new Attempt(plan, { ...job, launch }, { ...this.#settings, start }, listener);
+    this.#attempt = new Attempt(plan, this.#options.job, { ...this.#settings, start }, listener);
     this.#members = members;
   }
 
@@ -215,6 +244,7 @@ class Launcher {
       case 'sendStop':
       case 'sendKeep':
       case 'sendPause':
+      case 'sendCommit':
       case 'kill':
       case 'show':
         return this.#attempt?.execute(output);
@@ -227,6 +257,10 @@ class Launcher {
       case 'connect':
       case 'disconnect':
         return this.#standbys?.[output.kind](output.member);
+      case 'check': {
+        const checked = { ...job, launch: this.#settings.describeLaunch(1) };
+        return this.#standbys?.send(output.member, { kind: 'check', job: checked });
+      }
       case 'release':
         return this.#releaseAttempt();
       case 'restart': {
@@ -240,7 +274,11 @@ class Launcher {
         return this.#replaceAttempt(output.members);
       }
       case 'note':
-        return this.#announce({ kind: 'facts', text: output.text });
+      case 'caution':
+        return this.#announce({
+          kind: output.kind === 'note' ? 'facts' : 'warning',
+          text: output.text,
+        });
       case 'exit':
         this.#unlisten?.();
         this.#releaseAttempt();

@@ -8,7 +8,8 @@
 //                  └── ERR_PEER_LOST of a rank ──▶ failing ── causeOver, or a cause
 //
 // All processes start at once. Rank 0 gets its job as soon as it is ready; the others get theirs when rank 0 has
-// reported its port, so no port is ever guessed.
+// reported its port, so no port is ever guessed. Over ssh, rank 0 waits until all are ready: a login or the transfer of
+// the code may take longer than it would wait for them to join.
 //
 // SIGTERM, SIGHUP and the deadline let a training finish its pass. All hosts are asked. If they answer that they will
 // have a result, the run continues in the phase `ending`.
@@ -83,6 +84,8 @@ export type LauncherConfig = Omit<MonitorConfig, 'activity'> & {
   readonly hosts: readonly string[];
   /** Port for rank 0 to listen on; 0 lets it choose one. */
   readonly port: number;
+  /** No host gets its job while another one is still starting. */
+  readonly waitsForAll?: boolean;
 };
 
 type RankState = {
@@ -100,7 +103,7 @@ export type Loss = {
   readonly rank: number | undefined;
   /** The last reported clock; undefined before the first one. */
   readonly clock: number | undefined;
-  /** Set if the host never started: it was unreachable, or silent like a machine that is switched off. */
+  /** Set if the host never started: it was unreachable or unfit, or silent like a machine that is switched off. */
   readonly unreachable: 'refused' | 'silent' | undefined;
   /** True if the process itself is the cause: it would fail again on the same work. */
   readonly isSelfInflicted: boolean;
@@ -217,6 +220,10 @@ export class LauncherMachine {
       case 'folder':
       case 'loaded':
       case 'notice':
+      case 'checked':
+      case 'inventory':
+      case 'checkpointed':
+      case 'result':
         return [];
       case 'paused':
         return this.#onPaused();
@@ -234,12 +241,24 @@ export class LauncherMachine {
       case 'fault':
         host.state = 'over';
         return this.#onFault(host, message.fault);
+      case 'unfit':
+        host.state = 'over';
+        if (this.#verdict === undefined)
+          this.#loss = {
+            rank: host.rank,
+            clock: undefined,
+            unreachable: 'refused',
+            isSelfInflicted: false,
+          };
+        return this.#onFault(host, message.fault);
     }
   }
 
   /** Sends the job to every host that is ready. Hosts other than rank 0 wait until the port of rank 0 is known. */
   #dispatchJobs(): Outputs {
     if (this.#phase !== 'starting' && this.#phase !== 'working') return [];
+    if (this.#config.waitsForAll && this.#ranks.some(({ state }) => state === 'starting'))
+      return [];
     const outputs: LauncherOutput[] = [];
     for (const host of this.#ranks) {
       const port = host.rank === 0 ? this.#config.port : this.#port;

@@ -8,6 +8,9 @@
 // An attempt begins when the minimum of hosts stands by. A host that comes later makes it pause, but only after it has
 // trained for as long as it took to load: however often hosts come, they cost at most half of the time.
 //
+// A host that fails its check, or is blamed for a failed attempt, is set aside for a time that doubles with each failure.
+// Blamed hosts return one at a time, so that the next failure shows which it was.
+//
 // A host that has given notice still answers for a while. It is not used until it has been away, or limits.noticeMs is over.
 import { limits } from '../../base/limits.ts';
 
@@ -20,20 +23,25 @@ export type MembershipConfig = {
   readonly timeoutMs: number | undefined;
 };
 
+/**
+ * `ready`: the host can take part. `checking`: that is open again. `unfit`: it cannot. `alive`: any other message. `lost`: its
+ * process has ended, or could not be started.
+ */
+type HostNews = 'alive' | 'ready' | 'checking' | 'unfit' | 'notice' | 'lost';
+
 export type MembershipInput =
   | { readonly kind: 'tick' }
-  /** News of a host's process. `alive`: any other message. `lost`: it has ended, or could not be started. */
-  | { readonly kind: 'alive' | 'ready' | 'notice' | 'lost'; readonly member: number }
+  | { readonly kind: HostNews; readonly member: number }
   /** The attempt has read its data. */
   | { readonly kind: 'loaded' }
   /** The attempt is over, and its processes are gone. */
-  | { readonly kind: 'ended' };
+  | { readonly kind: 'ended'; readonly blamed?: readonly number[] };
 
 export type MembershipOutput =
   /** Start or end a process that stands by. */
   | { readonly kind: 'connect' | 'disconnect'; readonly member: number }
-  /** The host cannot be started. Reported once for each absence. */
-  | { readonly kind: 'unreachable'; readonly member: number }
+  /** A start of the host has failed. */
+  | { readonly kind: 'unreachable'; readonly member: number; readonly isSilent: boolean }
   /** Too few hosts are up. Reported once for each wait. */
   | { readonly kind: 'waiting'; readonly timeoutMs: number }
   /** Ask the attempt to end at a checkpoint, for these new hosts. */
@@ -53,13 +61,19 @@ type HostState = {
   /** It was in the last attempt, so the next one waits until it has started again or failed to. */
   wasActive: boolean;
   noticeEndMs: number;
+  /** When its current start began, and whether it has shown a sign of life since. */
+  start: { readonly atMs: number; hasAnswered: boolean };
+  /** Times that it was set aside since it last took part without blame. */
+  failures: number;
+  isBlamed: boolean;
 };
 
 type Phase =
   | { readonly kind: 'waiting'; readonly sinceMs: number; isReported: boolean }
   /** `growMs`: the earliest time for a pause. */
   | { readonly kind: 'running'; readonly sinceMs: number; growMs: number | undefined }
-  | { readonly kind: 'pausing' | 'over' };
+  | { readonly kind: 'pausing'; readonly sinceMs: number }
+  | { readonly kind: 'over' };
 
 type Outputs = readonly MembershipOutput[];
 
@@ -84,6 +98,9 @@ export class Membership {
         isUnreachable: false,
         wasActive: false,
         noticeEndMs: 0,
+        start: { atMs: 0, hasAnswered: false },
+        failures: 0,
+        isBlamed: false,
       };
     });
   }
@@ -102,34 +119,48 @@ export class Membership {
         if (phase.kind === 'running') phase.growMs ??= nowMs + (nowMs - phase.sinceMs);
         return [];
       case 'ended':
-        for (const host of this.#select('active')) [host.state, host.atMs] = ['absent', nowMs];
+        for (const host of this.#select('active')) {
+          [host.state, host.atMs] = ['absent', nowMs];
+          host.isBlamed = input.blamed?.includes(host.member) === true;
+          if (!host.isBlamed) host.failures = 0;
+          else if ('sinceMs' in phase) this.#setAside(host, nowMs, nowMs - phase.sinceMs);
+        }
         this.#phase = { kind: 'waiting', sinceMs: nowMs, isReported: false };
         this.#enoughSinceMs = undefined;
         return [];
       case 'tick':
         return this.#select('starting', 'standby')
           .filter(({ atMs }) => nowMs - atMs >= limits.hostSilenceMs)
-          .flatMap((host) => this.#onHost(host, 'lost', nowMs));
+          .flatMap((host) => this.#onHost(host, 'silent', nowMs));
     }
   }
 
-  #onHost(host: HostState, news: 'alive' | 'ready' | 'notice' | 'lost', nowMs: number): Outputs {
+  /** `costMs`: the time that the run has lost by the host. */
+  #setAside(host: HostState, nowMs: number, costMs: number): void {
+    const factor = 2 ** Math.min(host.failures++, limits.setAsideDoublingsMax);
+    const waitMs = Math.min((limits.hostRetryMs + costMs) * factor, limits.rejoinTimeoutMs / 2);
+    [host.atMs, host.isUnreachable, host.wasActive] = [nowMs + waitMs, true, false];
+  }
+
+  #onHost(host: HostState, news: HostNews | 'silent', nowMs: number): Outputs {
     const { member, state } = host;
     if (news === 'notice') host.noticeEndMs = nowMs + limits.noticeMs;
     if (state === 'absent' || state === 'active') return [];
-    if (news === 'alive' || news === 'ready') {
-      host.atMs = nowMs;
+    if (news === 'alive' || news === 'ready' || news === 'checking') {
+      [host.atMs, host.start.hasAnswered] = [nowMs, true];
+      if (news === 'checking') host.state = 'starting';
       if (news === 'ready') [host.state, host.isUnreachable] = ['standby', false];
       return [];
     }
     // After a notice, too: a machine that shuts down waits for its processes.
     [host.state, host.atMs] = ['absent', nowMs + limits.hostRetryMs];
     const disconnect = { kind: 'disconnect', member } as const;
-    if (news === 'notice') return [disconnect];
+    if (news === 'unfit') this.#setAside(host, nowMs, 0);
+    if (news === 'notice' || news === 'unfit') return [disconnect];
     host.noticeEndMs = 0;
-    if (state === 'standby' || host.isUnreachable) return [disconnect];
+    if (state === 'standby') return [disconnect];
     host.isUnreachable = true;
-    return [disconnect, { kind: 'unreachable', member }];
+    return [disconnect, { kind: 'unreachable', member, isSilent: news === 'silent' }];
   }
 
   #select(...states: readonly HostState['state'][]): readonly HostState[] {
@@ -138,7 +169,12 @@ export class Membership {
 
   #connect(nowMs: number): Outputs {
     const due = this.#select('absent').filter(({ atMs }) => atMs <= nowMs);
-    for (const host of due) [host.state, host.atMs] = ['starting', nowMs];
+    for (const host of due)
+      [host.state, host.atMs, host.start] = [
+        'starting',
+        nowMs,
+        { atMs: nowMs, hasAnswered: false },
+      ];
     return due.map(({ member }) => ({ kind: 'connect', member }));
   }
 
@@ -146,7 +182,7 @@ export class Membership {
     const { hostsMin, hostsMax } = this.#config;
     const phase = this.#phase;
     const isUsable = ({ noticeEndMs }: HostState) => noticeEndMs <= nowMs;
-    const available = this.#select('standby').filter(isUsable);
+    const available = this.#limitBlamed(this.#select('standby').filter(isUsable));
     const expected = this.#select('starting').filter((one) => isUsable(one) && !one.isUnreachable);
     const vacancies = hostsMax - this.#select('active').length;
     const isEnough = vacancies > 0 && available.length >= (phase.kind === 'waiting' ? hostsMin : 1);
@@ -162,8 +198,16 @@ export class Membership {
     if (isLastCall && (!last || expected[0]!.member < last.member)) return [];
     if (phase.kind === 'waiting') return this.#begin(available, nowMs);
     if (phase.kind !== 'running' || nowMs < (phase.growMs ?? Infinity)) return [];
-    this.#phase = { kind: 'pausing' };
+    this.#phase = { kind: 'pausing', sinceMs: phase.sinceMs };
     return [{ kind: 'pause', members: listMembers(available.slice(0, vacancies)) }];
+  }
+
+  /** Leaves one blamed host, or as many as the minimum needs. Those with the fewest failures are preferred. */
+  #limitBlamed(hosts: readonly HostState[]): readonly HostState[] {
+    const blamed = hosts.filter(({ isBlamed }) => isBlamed).sort((a, b) => a.failures - b.failures);
+    const others = hosts.filter(({ isBlamed }) => !isBlamed);
+    const needed = this.#config.hostsMin - this.#select('active').length - others.length;
+    return [...others, ...blamed.slice(0, Math.max(1, needed))];
   }
 
   #wait(
@@ -174,7 +218,10 @@ export class Membership {
     if (phase.kind !== 'waiting') return [];
     const byDefault = this.#leader === undefined ? limits.joinTimeoutMs : limits.rejoinTimeoutMs;
     const { timeoutMs = byDefault } = this.#config;
-    if (nowMs - phase.sinceMs >= timeoutMs) {
+    const endMs = phase.sinceMs + timeoutMs;
+    // A host that was reached in time may take longer to receive its code.
+    const isComing = ({ start }: HostState) => start.hasAnswered && start.atMs <= endMs;
+    if (nowMs >= endMs && !this.#select('starting').some(isComing)) {
       this.#phase = { kind: 'over' };
       const missing = this.#hosts.filter((host) => !hosts.available.includes(host));
       return [{ kind: 'timeout', timeoutMs, members: listMembers(missing) }];

@@ -26,6 +26,7 @@ import {
   requestsCheckpoint,
   formatEndingNote,
   formatModelStatus,
+  makeOutageRetryable,
   orphanedFault,
   createBrokenProgramVerdict,
   createFinalOutputs,
@@ -89,6 +90,8 @@ export type MonitorConfig = {
   readonly follows?: boolean;
   /** The host is a pod of `launch --kubernetes`. */
   readonly isPod?: boolean;
+  /** Another program has started the host, and may decide by its exit code whether to do so again. */
+  readonly mayBeRestarted?: boolean;
 };
 
 type Progress = Extract<JobEvent, { kind: 'progress' }>;
@@ -159,6 +162,11 @@ export class MonitorMachine {
       case 'loaded':
       case 'paused':
       case 'notice':
+      case 'inventory':
+      case 'checkpointed':
+      case 'result':
+      case 'checked':
+      case 'unfit':
         return [];
       case 'ending':
         return this.#onEnding();
@@ -265,7 +273,9 @@ export class MonitorMachine {
 
   /** The verdict on a fault of the host. After the join, its only timeouts are those of a push that does not return. */
   #faultVerdict(fault: Fault): Verdict {
-    const { isPod, isCustomProgram } = this.#config;
+    const { isPod = false, isCustomProgram, mayBeRestarted } = this.#config;
+    if (mayBeRestarted && fault.isUnanswered)
+      return createVerdict(makeOutageRetryable(fault, isPod));
     const isStuck = fault.code === 'ERR_TIMEOUT' && isCustomProgram && this.#loading !== undefined;
     const isBroken = isStuck || fault.code === 'ERR_PROGRAM';
     return isPod && isBroken ? createBrokenProgramVerdict(fault) : createVerdict(fault);

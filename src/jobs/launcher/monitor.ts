@@ -63,6 +63,7 @@ function advanceRendezvous(
 }
 
 function createMachine({ job, deadlineMs, membership }: MonitorOptions): MonitorMachine {
+  const by = 'launch' in job ? job.launch?.by : undefined;
   return new MonitorMachine({
     deadlineMs,
     silentTicksMax: limits.hostSilenceMs / limits.aliveMs,
@@ -71,7 +72,8 @@ function createMachine({ job, deadlineMs, membership }: MonitorOptions): Monitor
     isCustomProgram: job.command === 'train' && importsUserCode(job),
     hasCheckpoints: job.command === 'train' && job.checkpoint !== undefined,
     follows: (membership?.rankInfo.rank ?? 0) > 0,
-    isPod: 'launch' in job && job.launch?.isKubernetesJob === true,
+    isPod: by === 'kubernetes',
+    mayBeRestarted: by !== undefined || membership !== undefined,
   });
 }
 

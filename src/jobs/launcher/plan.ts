@@ -4,6 +4,8 @@ import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { isLoopback } from '../../base/cluster-config.ts';
 import { formatPortRange, type PortRange } from '../../base/ports.ts';
+import { sumBy } from '../../base/lists.ts';
+import type { LaunchInfo } from '../job.ts';
 import { hostAddress, type HostSpec } from './hosts.ts';
 
 export type RankPlan = {
@@ -137,6 +139,17 @@ export const usesSsh = (plan: LaunchPlan): boolean =>
 export function countRankThreads({ threads, localRanks }: RankPlan, cores: number): number {
   const fair = Math.max(1, Math.floor(cores / localRanks));
   return Math.min(threads ?? fair, limits.workersMax);
+}
+
+/**
+ * The size that an elastic launch may reach; undefined for others. `cores`: those of its largest known machine, which
+ * stands in for the hosts that are listed without threads.
+ */
+export function planGrowth(plan: LaunchPlan, cores: number): LaunchInfo['planned'] {
+  if (plan.minHosts === undefined) return undefined;
+  const threads = listHosts(plan).map((host) => countRankThreads(host, cores));
+  const hosts = plan.ranks.length;
+  return { hosts, workers: sumBy(threads.sort((a, b) => b - a).slice(0, hosts)) };
 }
 
 /** Output of --dry-run. `formatCommand` gives the command line of a rank, ready for a shell. */

@@ -10,18 +10,22 @@
 // threads, which does not count as a restart.
 //
 // Nor does a notice, by which a host announces its shutdown: the attempt pauses at a checkpoint, and the next one goes
-// without that host.
+// without that host. A store that gives no final answer counts like a lost host. In an elastic launch, probation.ts may put
+// a failure down to hosts that the run can do without.
 import { assert } from '../../base/assert.ts';
 import { countOccurrences } from '../../base/lists.ts';
 import type { Fault } from '../../base/errors.ts';
 import { msg, splitLines } from '../../base/message.ts';
 import type { JobEvent } from '../job.ts';
+import type { FromHost } from './channel.ts';
 import {
   LauncherMachine,
   type LauncherConfig,
   type LauncherInput,
   type LauncherOutput,
 } from './launcher-machine.ts';
+import { Ledger } from './ledger.ts';
+import { Probation } from './probation.ts';
 
 export type RestartConfig = LauncherConfig & {
   /** Number of spare hosts. They are the last entries of `hosts`, and are used only to replace others. */
@@ -30,6 +34,10 @@ export type RestartConfig = LauncherConfig & {
   readonly restartsMax: number;
   /** The hosts whose SIGTERM is a notice, as indices into `hosts`. Default: none. */
   readonly preemptible?: readonly number[];
+  /** Set if the launch is elastic. */
+  readonly hostsMin?: number;
+  /** The folder of a training's model. */
+  readonly out?: string | undefined;
 };
 
 type Restart = {
@@ -44,6 +52,10 @@ type Restart = {
 
 export type RestartOutput =
   | LauncherOutput
+  /** Let rank 0 save the model. */
+  | { readonly kind: 'sendCommit'; readonly rank: number }
+  /** The attempt has failed because of these hosts. A `resize` follows. */
+  | { readonly kind: 'setAside'; readonly members: readonly number[]; readonly fault: Fault }
   /** All processes are gone; later events and all ranks belong to the next attempt. */
   | ({ readonly kind: 'restart' } & Restart)
   /** The same after a pause or a notice. */
@@ -105,10 +117,14 @@ export class RestartMachine {
   /** Hosts of the current attempt that have given notice. */
   #leaving: readonly number[] = [];
   #hasResized = false;
-  #hasCheckpoint = false;
+  readonly ledger: Ledger;
+  readonly #probation: Probation | undefined;
 
   constructor(config: RestartConfig) {
+    const { hosts, hostsMin, out } = config;
     this.#config = config;
+    this.ledger = new Ledger(out);
+    if (hostsMin !== undefined) this.#probation = new Probation({ hosts: hosts.length, hostsMin });
     this.#size = config.hosts.length - config.spares;
     this.#members = this.#availableMembers();
     this.#attempt = this.#createAttempt();
@@ -117,17 +133,28 @@ export class RestartMachine {
   step(input: LauncherInput): readonly RestartOutput[] {
     const isNotice = input.kind === 'message' && input.message.kind === 'notice';
     if (isNotice) return this.#onNotice(input.rank);
-    if (input.kind === 'message' && input.message.kind === 'paused')
-      this.#hasCheckpoint ||= input.message.hasCheckpoint;
-    const outputs = this.#attempt.step(input).map((output) => this.#addRestartCount(output));
+    const answers = input.kind === 'message' && input.rank === 0 ? this.#record(input.message) : [];
+    const outputs = [...answers, ...this.#attempt.step(input).map((one) => this.#complete(one))];
     const failure = outputs.at(-2);
     if (outputs.at(-1)?.kind !== 'exit' || failure?.kind !== 'failure') return outputs;
     const { fault, exitCode } = failure;
     const earlier = outputs.slice(0, -2);
     const next = this.#next(fault);
-    if (typeof next !== 'string') return [...earlier, ...next];
-    const annotated = { ...fault, message: msg`${fault.message}${next}` };
+    if (typeof next !== 'string') {
+      this.ledger.endAttempt();
+      return [...earlier, ...next];
+    }
+    const annotated = this.ledger.completeFault({
+      ...fault,
+      message: msg`${fault.message}${next}`,
+    });
     return [...earlier, { ...failure, fault: annotated }, { kind: 'exit', code: exitCode }];
+  }
+
+  #record(message: FromHost): readonly RestartOutput[] {
+    const isProgress = message.kind === 'event' && message.event.kind === 'progress';
+    if (isProgress || message.kind === 'result') this.#probation?.onProgress(this.#members);
+    return this.ledger.onMessage(message);
   }
 
   /** Begins the next attempt on these hosts, in place of those that this machine has chosen. */
@@ -181,11 +208,6 @@ export class RestartMachine {
     return this.#threadsMax;
   }
 
-  /** What the next attempt must know of the earlier ones. */
-  get history(): { readonly hasCheckpoint?: true } {
-    return this.#hasCheckpoint ? { hasCheckpoint: true } : {};
-  }
-
   get canPause(): boolean {
     return this.#attempt.canPause;
   }
@@ -195,46 +217,55 @@ export class RestartMachine {
     return `restart ${this.#restarts} hosts ${this.#members.join()}: ${this.#attempt.toString()}`;
   }
 
-  /** Adds the number of restarts to the result of a training. */
-  #addRestartCount(output: LauncherOutput): LauncherOutput {
-    if (output.kind !== 'result' || output.done.command !== 'train') return output;
-    if (this.#restarts === 0) return output;
-    const result = { ...output.done.result, restarts: this.#restarts };
-    return { ...output, done: { ...output.done, result } };
+  /** Adds what earlier attempts know to the result of a training, and the number of restarts. */
+  #complete(output: LauncherOutput): LauncherOutput {
+    if (output.kind !== 'result') return output;
+    const done = this.ledger.completeResult(output.done);
+    if (done.command !== 'train' || this.#restarts === 0) return { ...output, done };
+    return { ...output, done: { ...done, result: { ...done.result, restarts: this.#restarts } } };
   }
 
   /** Returns the outputs that start the next attempt or, if the run ends, a text to append to its error message. */
   #next(fault: Fault): readonly RestartOutput[] | string {
-    const { restartsMax } = this.#config;
     const { loss, isCancelled, isPaused } = this.#attempt;
-    // A host that has given notice may be gone before the checkpoint is saved.
-    if (isPaused || (loss && fault.code === 'ERR_PEER_LOST' && this.#leaving.length > 0))
-      return this.#resize();
+    if (isCancelled) return '';
+    const members = this.#probation?.judge({ members: this.#members, fault, loss }) ?? [];
     const { threads = Infinity } = fault;
-    if (threads < this.#threadsMax && !isCancelled) {
+    if (threads < this.#threadsMax) {
       this.#threadsMax = threads;
       return this.#restart(fault);
     }
+    // A host that has given notice may be gone before the checkpoint is saved.
+    if (isPaused || (loss && fault.code === 'ERR_PEER_LOST' && this.#leaving.length > 0))
+      return this.#resize();
+    if (members.length > 0) return [{ kind: 'setAside', members, fault }, ...this.#resize()];
+    if (fault.isUnanswered)
+      return this.#countRestart(fault, { member: undefined, clock: undefined });
     if (loss === undefined) return '';
     // A lost machine's DNS name or ssh key may be gone, too. That counts as a loss, not as a configuration error.
     if (fault.code !== 'ERR_PEER_LOST' && loss.unreachable !== 'refused') return '';
     const member = loss.rank === undefined ? undefined : this.#members[loss.rank];
-    if (loss.unreachable === undefined || !this.#tryDropHost(member)) {
-      if (restartsMax === 0) return '';
-      const before = this.#lastFault;
-      if (loss.unreachable === 'refused') return before === undefined ? '' : '\nno host is left';
-      const location: FaultLocation = { member, clock: loss.clock };
-      this.#lastFault = location;
-      const isSame = before?.member === location.member && before?.clock === location.clock;
-      if (before && isSame && loss.isSelfInflicted) {
-        return '\nit failed in the same way before the restart, so another restart would not help';
-      }
-      if (this.#restarts === restartsMax)
-        return `\ngiving up after ${restartsMax} ${restartsMax === 1 ? 'restart' : 'restarts'}`;
-      this.#restarts += 1;
-      this.#unreachable = [];
-      this.#members = this.#availableMembers();
-    }
+    // An elastic launch chooses its hosts anew for each attempt, so dropping one here would never end.
+    const mayDrop = loss.unreachable !== undefined && this.#probation === undefined;
+    if (mayDrop && this.#tryDropHost(member)) return this.#restart(fault);
+    if (loss.unreachable === 'refused')
+      return this.#lastFault === undefined || !mayDrop ? '' : '\nno host is left';
+    const before = this.#lastFault;
+    const isSame = before !== undefined && before.member === member && before.clock === loss.clock;
+    if (isSame && loss.isSelfInflicted)
+      return '\nit failed in the same way before the restart, so another restart would not help';
+    return this.#countRestart(fault, { member, clock: loss.clock });
+  }
+
+  #countRestart(fault: Fault, location: FaultLocation) {
+    const { restartsMax } = this.#config;
+    if (restartsMax === 0) return '';
+    if (this.#restarts === restartsMax)
+      return `\ngiving up after ${restartsMax} ${restartsMax === 1 ? 'restart' : 'restarts'}`;
+    this.#lastFault = location;
+    this.#restarts += 1;
+    this.#unreachable = [];
+    this.#members = this.#availableMembers();
     return this.#restart(fault);
   }
 

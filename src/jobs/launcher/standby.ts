@@ -1,6 +1,7 @@
 // The host processes of an elastic launch that are in no attempt. Starting one shows whether its machine is up, and the
 // next attempt takes it over, so that it begins only on hosts that have answered.
 import type { RankStarter } from './attempt.ts';
+import type { ToHost } from './channel.ts';
 import type { StandbyInput } from './elastic-machine.ts';
 import type { RankPlan } from './plan.ts';
 import type { RankListener, RankProcess } from './rank-process.ts';
@@ -56,6 +57,10 @@ export class StandbyPool {
   disconnect(member: number): void {
     this.#standbys.get(member)?.process.release();
     this.#standbys.delete(member);
+  }
+
+  send(member: number, message: ToHost): void {
+    this.#standbys.get(member)?.process.send(message);
   }
 
   /** Hands over the process of a host that is ready. `listener` hears of that as from a new process. */

@@ -50,6 +50,13 @@ export function createBrokenProgramVerdict(fault: Fault): Verdict {
   return createVerdict({ ...fault, code: 'ERR_CONFIG', message });
 }
 
+/**
+ * Gives the outage of a store a code that schedulers retry. A Kubernetes Job does not count ERR_PEER_LOST, and would retry it
+ * for ever.
+ */
+export const makeOutageRetryable = (fault: Fault, isPod: boolean): Fault =>
+  fault.isUnanswered ? { ...fault, code: isPod ? 'ERR_TIMEOUT' : 'ERR_PEER_LOST' } : fault;
+
 /** The final outputs of a state machine: the failure, if any, and the exit. */
 export function createFinalOutputs({ code, fault }: Verdict) {
   const exit = { kind: 'exit', code } as const;
@@ -90,6 +97,13 @@ const notSaved = '; the model was not saved';
 /** The end of a message for a run without a result. `saved`: the folder with the unscored model, if any. */
 export const formatModelStatus = (saved: string | undefined) =>
   saved === undefined ? notSaved : `; the model is saved in ${saved}, without its scores`;
+
+/** For a run that has ended after rank 0 began to save its model in `out`. */
+export function addSavedNote(fault: Fault, out: string): Fault {
+  const reason = editText(fault.message, (part) => part.replace(notSaved, ''));
+  const note = `the training had finished, and its model may already be saved in ${out}: check that before you repeat an update`;
+  return { ...fault, message: msg`${reason}\n${note}` };
+}
 
 /** Turns the fault of a stop request into a remark, for a run that still finished its pass and has a result. */
 export function createRemark({ code, message }: Fault) {

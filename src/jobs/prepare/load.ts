@@ -22,6 +22,7 @@ import { markInherited } from '../resolve/warm-start.ts';
 import { switchToVariant } from './variant.ts';
 import { inheritOptions } from './update-job.ts';
 import { createResolveContext, createTrainingRequest, updateJob } from './resolve-context.ts';
+import { planPartitions } from '../read/planned-partitions.ts';
 import { createSession, filterHooks, joinWorld } from '../host/job-host.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
 import { createOwnFileTest } from '../guard/own-files.ts';
@@ -220,7 +221,9 @@ export async function prepareJob(
   const { job: switched, model } = switchToVariant({ job: located, model: requested }, from?.model);
   const { job, inherited } = inheritOptions(switched, model, inherits ? from : undefined);
   await checkSpill(job, model);
-  return { job, resumed, world, model, from, inherited, userNames: listUserNames(requestedJob) };
+  const prepared = { job, model, from, inherited, userNames: listUserNames(requestedJob) };
+  const planned = planPartitions(world, { job, model }, onEvent);
+  return { ...prepared, world: planned, resumed: resumed && { ...resumed, world: planned } };
 }
 
 export type PreparedJob = Awaited<ReturnType<typeof prepareJob>> & {

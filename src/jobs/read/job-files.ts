@@ -163,6 +163,12 @@ async function readsOwnFiles(job: Job): Promise<boolean> {
   return model?.readsFiles === true;
 }
 
+/** The files that all hosts must have alike, if they have them. A program that reads its own may give each host others. */
+export async function groupSharedPaths(job: Job): Promise<readonly (readonly string[])[]> {
+  const program = job.command === 'train' && isProgramPath(job.model) ? [[job.model]] : [];
+  return [...program, ...((await readsOwnFiles(job)) ? [] : groupJobPaths(job))];
+}
+
 type RemoteHooks = Pick<JobHooks, 'signal' | 'remote'>;
 
 /** Opens the URLs among `paths`. `rename` maps each URL to the name to use for its file. @throws ERR_DATA, ERR_CONFIG if a file cannot be read */

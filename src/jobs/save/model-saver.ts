@@ -40,6 +40,7 @@ export type ModelSaver = {
 export function createTrainingMetadata(job: TrainJob, scored: ScoredOutcome) {
   const { objective, metrics, converged, gap, tol, clocks, nIter, policy } = scored;
   const { stoppedEarly, test, settings } = scored;
+  const { id, attempt, dataHash } = job.launch ?? {};
   return {
     data: job.data,
     objective,
@@ -54,8 +55,8 @@ export function createTrainingMetadata(job: TrainJob, scored: ScoredOutcome) {
     ...policy,
     settings,
     ...(stoppedEarly !== undefined && { stoppedEarly }),
-    ...(stoppedEarly === undefined &&
-      job.launch?.isKubernetesJob && { kubernetesJob: job.launch.id }),
+    // By this, a later attempt recognizes the model: see ../restart/finished-job.ts.
+    ...(stoppedEarly === undefined && job.launch && { launch: { id, attempt, dataHash } }),
     ...(test !== undefined && { test: { source: test.source, metrics: test.metrics } }),
   };
 }

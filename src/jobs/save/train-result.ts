@@ -154,11 +154,20 @@ export async function finishTraining(
   // Every host has the centers, and their description is longer than they are. So it is not broadcast.
   const { clusters, ...summary } = await summarizeResult(loaded, fitResult);
   const scored = { ...outcome, ...end, test };
+  const measureTimes = () => ({
+    load: seconds(startMs, loadedMs),
+    train: seconds(loadedMs, trainedMs),
+    total: seconds(startMs, performance.now()),
+  });
+  const result = { ...summary, ...(clusters && { clusters }), seconds: measureTimes() };
+  const commit = allHooks.launcher?.requestCommit(result);
   // If the model's rows are sharded across the hosts, it cannot be saved without any of them.
+  if (isShardedModel(outcome.trained)) await commit;
   const sharded = isShardedModel(outcome.trained) ? await saver.finish(scored) : undefined;
   // Read before the model is saved: nothing may fail after that, even if a lost host stops the run.
   const traffic = world.rank === 0 ? await readTraffic(host) : undefined;
   if (world.rank === 0) allHooks.onEvent({ kind: 'finished' });
+  await commit;
   const saved = sharded ?? (await saver.tryInShares(scored));
   const done = await broadcast(world, async (): Promise<TrainDone> => {
     const { modelHash, out } = saved ?? (await saver.finish(scored));
@@ -166,11 +175,7 @@ export async function finishTraining(
     return {
       ...summary,
       ...(timeShares && { timeShares }),
-      seconds: {
-        load: seconds(startMs, loadedMs),
-        train: seconds(loadedMs, trainedMs),
-        total: seconds(startMs, performance.now()),
-      },
+      seconds: measureTimes(),
       memoryBytesMax: process.resourceUsage().maxRSS * 1024,
       ...traffic!,
       modelHash,

@@ -81,6 +81,15 @@ function applyCandidate(
   return { ...job, ...limits, options };
 }
 
+/** The launcher keeps the result in case rank 0 is lost after saving, so that must be complete. */
+function addToCommit(hooks: JobHooks, more: Partial<TrainDone>): JobHooks {
+  const { launcher } = hooks;
+  if (launcher === undefined) return hooks;
+  const requestCommit = (result: Partial<TrainDone>) =>
+    launcher.requestCommit({ ...result, ...more });
+  return { ...hooks, launcher: { ...launcher, requestCommit } };
+}
+
 /** @throws ERR_CONFIG for options that a search cannot honour */
 function checkSearchJob({ job, model }: SearchContext, candidates: readonly ScalarOptions[]): void {
   const conflicts = { 'warm-start': job.warmStart, record: job.record };
@@ -293,6 +302,7 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
       // The shares of the time would describe the refit alone.
       const { timeShares: _, ...done } = await train({
         ...loaded,
+        allHooks: addToCommit(loaded.allHooks, { search: summary }),
         job: applyCandidate(loaded.job, model, summary.bestParams),
         chosenFolds: listChosenFolds(context, divided, { ...tests, winners }),
         sources: {

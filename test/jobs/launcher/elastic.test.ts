@@ -1,5 +1,5 @@
 // Elastic launches and notices, on real host processes of this machine. spot-market.test.ts has the long version.
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -28,6 +28,7 @@ const createSsh = (nodeOption: string) => `for word; do host=$last; last=$word; 
 [ -e "off-$host" ] && { echo "ssh: connect to host $host port 22: Connection refused" >&2; exit 255; }
 echo $$ > "pid-$host"
 export NODE_OPTIONS='${nodeOption}' TMPDIR="$PWD"
+[ -e "login-$host.cjs" ] && NODE_OPTIONS="$NODE_OPTIONS --require=$PWD/login-$host.cjs"
 exec sh -c "exec $last"`;
 
 const boosting =
@@ -191,6 +192,32 @@ slowTest('elastic: a rank 0 that does not see the checkpoint of the one before i
     assert.is(code, 0, err);
     assert.match(err, '--checkpoint state is empty on the new rank 0');
   }),
+);
+
+slowTest(
+  'elastic: a late host with a bad copy joins once that is complete, and a new part is not read',
+  () =>
+    withMarket(async ({ machines, launch }, folder) => {
+      for (const disk of ['parts', 'disk/parts'])
+        mkdirSync(join(folder, disk), { recursive: true });
+      writeSpotData(folder, 'parts/part-0.csv', 600);
+      writeSpotData(folder, 'disk/parts/part-0.csv', 500);
+      const chdir =
+        "if (process.send && require('node:worker_threads').isMainThread) process.chdir('disk');";
+      writeFileSync(join(folder, `login-${addresses[1]}.cjs`), chdir);
+      for (const machine of machines.slice(1)) machine.powerOff();
+      const line = `${boosting.replace('a.csv', 'parts')} --checkpoint ${join(folder, 'state')}`;
+      const { launcher, run, release } = launch('--min-hosts 1 --max-restarts 0', line, 200);
+      await run.waitForTraining(1);
+      writeSpotData(folder, 'parts/part-1.csv', 100);
+      machines[1]!.powerOn();
+      await launcher.waitForText('the host is set aside', 'err');
+      assert.is(listResizes(run).length, 1, 'the run has not paused');
+      writeSpotData(folder, 'disk/parts/part-0.csv', 600);
+      await run.waitForTraining(2);
+      release();
+      assert.is(((await run.finish(0))['training'] as { rows: number }).rows, 600);
+    }),
 );
 
 test('elastic: train() takes minHosts, with hosts and a checkpoint', () =>

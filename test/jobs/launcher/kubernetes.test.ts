@@ -188,6 +188,17 @@ test('kubernetes: a volume is mounted only for local paths or a named claim', as
   assert.match(await print('--claim big', '--out s3://lake/model'), 'claimName: "big"');
 });
 
+test('kubernetes: a pod gets all of --memory', async () => {
+  for (const command of [
+    'train mlr a.csv --threads 16',
+    'train mlr a.csv',
+    'predict m a.csv --out p/',
+  ]) {
+    const { out } = await perpetuum(`launch --kubernetes 2 -- ${command} --memory 1G`.split(' '));
+    assert.equal(out.match(/(?<=memory: ")\w+/g), ['1024Mi', '1024Mi'], command);
+  }
+});
+
 test('kubernetes: command arguments are escaped to reach the pods verbatim', () => {
   const line = ['train', './own.mjs', '--set', 'a=$(B) "c" $$5'];
   const text = formatYaml(createManifests({ ...options, line, isPlainJob: true }));

@@ -352,18 +352,15 @@ for (const [what, exitCode, expected] of unreached) {
 }
 
 test('ssh: Ctrl-C while connecting exits with 130 and cleans up', () =>
-  withRemote(
-    onlyThird('echo $$ > "$FAKE_FOLDER/pid"; exec sleep 60'),
-    async ({ folder, launch }) => {
-      const run = launch(`${hosts} -- train mlr endless`);
-      await run.waitForText('pid 0');
-      run.child.kill('SIGINT');
-      const { code, err } = await run.ended;
-      assert.is(code, 130, err);
-      for (const pid of run.pids()) assert.ok(await isGone(pid), `process ${pid}`);
-      assert.equal(listLeftovers(folder), []);
-    },
-  ));
+  withRemote(onlyThird('echo "pid 1 $$ $$" >&2; exec sleep 60'), async ({ folder, launch }) => {
+    const run = launch(`${hosts} -- train mlr endless`);
+    await run.waitForText('pid 1');
+    run.child.kill('SIGINT');
+    const { code, err } = await run.ended;
+    assert.is(code, 130, err);
+    for (const pid of run.pids()) assert.ok(await isGone(pid), `process ${pid}`);
+    assert.equal(listLeftovers(folder), []);
+  }));
 
 test('ssh: a missing ssh executable fails with ERR_CONFIG', async () => {
   const { code, err } = await startLaunch(`launch --ssh no-such-ssh ${hosts} -- train mlr good`)

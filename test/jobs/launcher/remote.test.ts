@@ -1,14 +1,20 @@
 // Messages with a host that ssh reaches: frames, the remote command, explanations of ssh's failures.
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
+import { brotliDecompressSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createRankStarter } from '../../../src/jobs/launcher/attempt.ts';
 import { planHosts } from '../../../src/jobs/launcher/plan.ts';
 import { packCode, remoteCommand } from '../../../src/jobs/launcher/remote/bootstrap.ts';
 import { encodeFrame, FrameReader } from '../../../src/jobs/launcher/remote/frames.ts';
+import { helloMark, type Hello } from '../../../src/jobs/launcher/remote/protocol.ts';
 import {
+  isDroppedLogin,
   nodeFault,
   noSshFault,
   sshCommand,
@@ -167,21 +173,26 @@ test('ssh: unsupported remote Node versions are rejected', () => {
   assert.is(noSshFault('ssh', 'ENOENT').code, 'ERR_CONFIG');
 });
 
+function writePackage(folder: string, files: Readonly<Record<string, string>>) {
+  for (const name of ['build/dist', 'build/wasm'])
+    mkdirSync(join(folder, name), { recursive: true });
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  return packCode(pathToFileURL(join(folder, 'build/dist/host-actor.js')));
+}
+
 test('package: includes code, kernels and package.json, but no tests or source maps', () =>
-  withFolder((folder) => {
-    const put = (name: string, text: string) => writeFileSync(join(folder, name), text);
-    for (const name of ['build', 'build/dist', 'build/wasm']) mkdirSync(join(folder, name));
-    put('package.json', '{}');
-    for (const name of ['host-actor.js', 'a.cjs', 'x.test.js', 'x.bench.js', 'a.js.map', 'T.txt']) {
-      put(`build/dist/${name}`, name);
-    }
-    put('build/wasm/kernels.wasm', 'wasm');
-    put('build/wasm/kernels.wat', 'wat');
-    const block = packCode(pathToFileURL(join(folder, 'build/dist/host-actor.js')));
-    assert.is(block.readUInt32LE(0), block.length - 4);
-    const end = 8 + block.readUInt32LE(4);
-    const list = JSON.parse(block.subarray(8, end).toString()) as [string, number][];
-    assert.equal(list, [
+  withFolder(async (folder) => {
+    const scripts = ['host-actor.js', 'a.cjs', 'x.test.js', 'x.bench.js', 'a.js.map', 'T.txt'];
+    const sent = await writePackage(folder, {
+      'package.json': '{}',
+      ...Object.fromEntries(scripts.map((name) => [`build/dist/${name}`, name])),
+      'build/wasm/kernels.wasm': 'wasm',
+      'build/wasm/kernels.wat': 'wat',
+    }).encode(undefined);
+    assert.is(sent.readUInt32LE(0), sent.length - 4);
+    const block = brotliDecompressSync(sent.subarray(4));
+    const end = 4 + block.readUInt32LE(0);
+    assert.equal(JSON.parse(block.subarray(4, end).toString()), [
       ['package.json', 2],
       ['build/dist/a.cjs', 5],
       ['build/dist/host-actor.js', 13],
@@ -189,6 +200,43 @@ test('package: includes code, kernels and package.json, but no tests or source m
     ]);
     assert.is(block.subarray(end).toString(), '{}a.cjshost-actor.jswasm');
   }));
+
+test('package: a host answers while it receives the code, and gets it again only if it differs', () =>
+  withFolder(async (folder) => {
+    if (process.platform === 'win32') return;
+    /** Whether the host has got the whole package, and what the package then prints. */
+    const boot = async (word: string) => {
+      const code = writePackage(folder, {
+        'package.json': '{"type":"module"}',
+        'build/dist/relay-actor.js': `export function serve() { console.error('${word}'); process.exit(); }`,
+      });
+      const host = spawn('env', [`TMPDIR=${folder}`, 'sh', '-c', remoteCommand]);
+      const [line] = (await once(host.stdout, 'data')) as [Buffer];
+      const bytes = await code.encode(
+        (JSON.parse(line.toString().split(helloMark)[1]!) as Hello).code,
+      );
+      host.stdin.write(bytes.subarray(0, 2));
+      const [answer] = (await once(host.stdout, 'data')) as [Buffer];
+      assert.equal(new FrameReader().push(answer), [{ kind: 'alive' }]);
+      host.stdin.write(bytes.subarray(2));
+      return [bytes.length > 4, (await readText(host.stderr)).trim()];
+    };
+    assert.equal(await boot('a'), [true, 'a']);
+    assert.equal(await boot('a'), [false, 'a']);
+    assert.equal(await boot('b'), [true, 'b']);
+    const own = join(folder, `perpetuum-${process.geteuid!()}`);
+    writeFileSync(join(own, 'code.br'), 'damaged');
+    assert.equal(await boot('b'), [true, 'b']);
+    chmodSync(own, 0o777);
+    assert.equal(await boot('b'), [true, 'b'], 'others could have put it there');
+  }));
+
+test('ssh: only a login that a busy sshd has dropped is repeated', () => {
+  const closed = 'kex_exchange_identification: Connection closed by remote host';
+  assert.ok(isDroppedLogin([closed]) && isDroppedLogin(['Connection reset by 10.0.0.1 port 22']));
+  assert.not(isDroppedLogin(['stdio forwarding failed', closed]));
+  for (const [output] of failures) assert.not(isDroppedLogin([output]), output);
+});
 
 test('package: a missing package is reported', () => {
   const nowhere = new URL('./nowhere/build/dist/host-actor.js', import.meta.url);

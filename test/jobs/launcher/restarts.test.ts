@@ -213,7 +213,7 @@ test('notice: the run pauses at a checkpoint, and a spare takes over without a r
   assert.is(kinds(run.say(0, { kind: 'notice' })), '', 'a local host');
   assert.is(kinds(run.say(1, { kind: 'notice' })), 'warn sendPause');
   assert.is(kinds(run.say(1, { kind: 'notice' })), '', 'agent and host both report it');
-  assert.match(kinds(run.say(0, { kind: 'paused', hasCheckpoint: true })), /^sendStop/);
+  assert.match(kinds(run.say(0, { kind: 'paused' })), /^sendStop/);
   assert.equal(readResize(run.lose(3, 0)), [0, 2, 3]);
   run.work(3, 13);
   assert.equal(run.say(0, { kind: 'done', done })[0], { kind: 'result', done });
@@ -236,7 +236,7 @@ test('notice: a signal or the deadline during the pause ends the run with its ow
       run.work(3, 12);
       run.say(1, { kind: 'notice' });
       if (!isPausedFirst) run.machine.step(input);
-      run.say(0, { kind: 'paused', hasCheckpoint: true });
+      run.say(0, { kind: 'paused' });
       if (isPausedFirst) run.machine.step(input);
       assert.equal(run.lose(3, 0).at(-1), { kind: 'exit', code });
     }

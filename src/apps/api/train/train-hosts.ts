@@ -1,6 +1,5 @@
 // `train({ hosts })`: runs a job on several hosts with the launcher of `perpetuum launch`. The process's signals and
 // terminal stay with the caller.
-import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { configError, fromFault, SystemError, type Fault } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
@@ -83,7 +82,7 @@ export async function trainOnHosts(
   const end: { done?: JobDone; fault?: Fault } = {};
   await launch({
     plan,
-    job: { ...job, launch: { id: randomUUID(), isKubernetesJob: false } },
+    job,
     isCustomProgram: importsUserCode(job),
     deadlineMs: undefined,
     renderer: {

@@ -1,6 +1,7 @@
 // perpetuum launch --kubernetes: turns its request into a manifest.
 import { isAddress, redactAddress } from '../../../base/files/address.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
+import { estimateOverheadBytes } from '../../../base/threads.ts';
 import {
   backoffMaxMs,
   createManifests,
@@ -73,7 +74,8 @@ export function formatManifest(
     port,
     restartsMax: maxRestarts,
     threads,
-    memory: job.memory,
+    // The job has what --memory leaves for data and model.
+    memory: job.memory && job.memory + estimateOverheadBytes(job.threads),
     joinTimeoutMs: join?.joinTimeoutMs,
   };
   const model = job.command === 'train' ? job.model : job.command;

@@ -1,5 +1,4 @@
 // perpetuum launch, from its request to its exit code: finds the hosts, makes a plan, and runs the launcher.
-import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
@@ -158,7 +157,7 @@ export async function runLaunch(
   const { job, watcher } = await watchLaunch(request, { plan, command, renderer });
   return launch({
     plan,
-    job: { ...job, launch: { id: randomUUID(), isKubernetesJob: false } },
+    job,
     isCustomProgram: job.command === 'train' && importsUserCode(job),
     deadlineMs,
     renderer,

@@ -88,13 +88,13 @@ export function serveAgent(environment: AgentEnvironment): void {
     setTimeout(() => finish(null, 'SIGKILL'), limits.killGraceMs);
   };
   const onMessage = (message: ToAgent) => {
-    silentTicks = 0;
     if (message.kind === 'start') {
       if (message.acceptsNotice) catchTermination(() => send({ kind: 'notice' }));
       host = startHost(folder, message, { send, finish });
     } else if (message.kind !== 'beat' && host?.connected) host.send(message, () => undefined);
   };
   const read = (chunk: Buffer) => {
+    silentTicks = 0;
     try {
       for (const message of frames.push(chunk)) onMessage(message as ToAgent);
     } catch {

@@ -2,8 +2,10 @@
 // messages of channel.ts: the host process is the same as a local one.
 //
 //   launcher                         remote: node -e (bootstrap.ts)
-//            <--- stdout  a line: perpetuum-host 1 {"node":"20.19.0","cores":8}
-//   stdin    ---> the package: u32 length, u32 length of a list, list of [path, bytes], the files
+//            <--- stdout  a line: perpetuum-host 1 {"node":"20.19.0","cores":8,"code":"HASH"}
+//   stdin    ---> u32 length, and the package under Brotli; length 0 if the host has it from an earlier launch
+//                 the package: u32 length of a list, list of [path, bytes], the files
+//            <--- alive                while the package arrives
 //                                    writes them to a folder of its own, and becomes the agent:
 //   frames   ---> start                forks the host process from there
 //            ---> job, stop            to the host process
@@ -40,7 +42,8 @@ export type FromAgent =
 /** Prefix of the remote command's first line. A login shell may print other text before it. */
 export const helloMark = 'perpetuum-host 1 ';
 
-export type Hello = { readonly node: string; readonly cores: number };
+/** `code`: the SHA-256 of the package that the host has kept. */
+export type Hello = { readonly node: string; readonly cores: number; readonly code?: string };
 
 /** Data that the bootstrap hands to the agent. */
 export type AgentBoot = {

@@ -6,6 +6,7 @@ import type { ToHost } from '../channel.ts';
 import { describeExit, OutputTail } from '../exit-diagnosis.ts';
 import { endChild, outputTailMs, onExit, forwardOutput } from '../rank-process.ts';
 import type { RankListener, RankProcess } from '../rank-process.ts';
+import type { CodePackage } from './bootstrap.ts';
 import { encodeFrame, FrameReader } from './frames.ts';
 import { helloMark, type FromAgent, type Hello, type ToAgent } from './protocol.ts';
 import { nodeFault, noSshFault, sshCommand, sshFault } from './ssh.ts';
@@ -16,7 +17,7 @@ export type RemoteOptions = {
   /** `host` or `user@host`. */
   readonly host: string;
   /** The package of code (see packCode): the same for all hosts. */
-  readonly code: Buffer;
+  readonly code: CodePackage;
   /** The host's entry file in the package. */
   readonly entry: string;
   readonly cwd: string;
@@ -57,6 +58,8 @@ class RemoteRank implements RankProcess {
   readonly #greeting = new Greeting();
   readonly #frames = new FrameReader();
   #hello: Hello | undefined;
+  /** Frames must follow the package. */
+  #hasSentCode = false;
   #refusal: Fault | undefined;
   #exited: Extract<FromAgent, { kind: 'exit' }> | undefined;
   #ended = false;
@@ -82,20 +85,20 @@ class RemoteRank implements RankProcess {
   }
 
   send(message: ToHost): void {
-    if (this.#hello !== undefined) return this.#write(message);
+    if (this.#hasSentCode) return this.#write(message);
     // There is no host process yet, so there is nothing to stop gracefully.
     this.#ssh.stdin.end();
     endChild(this.#ssh, 'SIGTERM');
   }
 
   sendHeartbeat(): void {
-    if (this.#hello !== undefined) this.#write({ kind: 'beat' });
+    if (this.#hasSentCode) this.#write({ kind: 'beat' });
   }
 
   kill(): void {
     // When stdin ends, the agent kills the host process and removes its files.
     this.#ssh.stdin.end();
-    if (this.#hello === undefined) endChild(this.#ssh, 'SIGTERM');
+    if (!this.#hasSentCode) endChild(this.#ssh, 'SIGTERM');
   }
 
   release(): void {
@@ -114,7 +117,10 @@ class RemoteRank implements RankProcess {
   #read(chunk: Buffer): void {
     try {
       if (this.#hello !== undefined) {
-        for (const frame of this.#frames.push(chunk)) this.#onMessage(frame as FromAgent);
+        const frames = this.#frames.push(chunk);
+        // A long message may take its time.
+        if (frames.length === 0) this.#listener.message({ kind: 'alive' });
+        for (const frame of frames) this.#onMessage(frame as FromAgent);
         return;
       }
       const greeting = this.#greeting.push(chunk);
@@ -133,8 +139,12 @@ class RemoteRank implements RankProcess {
     const versionFault = nodeFault(host, greeting.hello.node);
     if (versionFault !== undefined) return this.#refuse(versionFault);
     this.#listener.message({ kind: 'alive' });
-    this.#ssh.stdin.write(code);
-    this.#write({ kind: 'start', entry, cwd, wantsWideTiles, acceptsNotice });
+    void code.encode(greeting.hello.code).then((bytes) => {
+      if (!this.#ssh.stdin.writable) return;
+      this.#ssh.stdin.write(bytes);
+      this.#hasSentCode = true;
+      this.#write({ kind: 'start', entry, cwd, wantsWideTiles, acceptsNotice });
+    });
     this.#read(greeting.rest);
   }
 

@@ -93,6 +93,12 @@ export function sshFault(host: string, code: number | null, outputTail: readonly
   return { code: 'ERR_PEER_LOST', message: `${what}\ntry ssh ${host} node --version` };
 }
 
+/** True if sshd has closed the connection before its greeting, as it does when it is busy. A jump host's failure to reach a machine is final. */
+export const isDroppedLogin = (outputTail: readonly string[]): boolean =>
+  outputTail.some((line) =>
+    /_exchange_identification|^Connection (closed|reset) by .* port/.test(line),
+  ) && !outputTail.some((line) => /(open|forwarding) failed/.test(line));
+
 /** The fault for an ssh command that cannot be started at all. */
 export function noSshFault(command: string, reason: string): Fault {
   const message = `the command "${command}" cannot be started: ${reason}`;

@@ -78,7 +78,7 @@ export function countDataPartitions(
   size: DataSize,
 ): number | undefined {
   const count = model.countPartitions?.(size, options);
-  return world.partitions ?? (count && Math.max(count, world.size));
+  return world.partitions ?? (count && Math.max(count, world.plannedSize ?? world.size));
 }
 
 type RunSettings = Pick<Execution, 'partitions'> & Pick<Policy, 'consistency'>;
