@@ -12,10 +12,11 @@ import { upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import type { StepState } from '../../../engine/program/steps.ts';
+import type { Costs } from '../../../engine/scheduler/costs.ts';
 import { balance, ranges } from '../../../engine/scheduler/rotation.ts';
 import type { Layout } from '../solver/buffers.ts';
 import type { TypedPushContext, TypedScheduleContext } from '../solver/typed-program.ts';
-import { listRoundBlocks, pushRound, type Round } from './rotation.ts';
+import { listRoundBlocks, listUnorderedBlocks, pushRound, type Round } from './rotation.ts';
 
 /** A phase, with the partitions [first, last) that a worker carries it out for. */
 export type PartitionTask<Phase> = Phase & Range;
@@ -77,6 +78,10 @@ export const hostOfWorker = ({ hosts }: Pick<Topology, 'hosts'>, worker: number)
 /** The first worker of the host that owns `part`. */
 export const firstWorkerOfPart = (topology: Topology, parts: number, part: number): number =>
   topology.hosts.find((_, host) => part < hostParts(topology, parts, host).last)!.first;
+
+/** The first worker of the host that needs a block's column part in the next stratum. */
+export const findNextWorker = (topology: Topology, grid: number, block: number): number =>
+  firstWorkerOfPart(topology, grid, (Math.floor(block / grid) + grid - 1) % grid);
 
 /** Every part, on its host. */
 export const onParts = (topology: Topology, parts: number): Assignment =>
@@ -158,13 +163,17 @@ export type Scheduler<Options, L extends Layout, Answer = void> = TypedScheduleC
 >;
 export type PhaseSteps<T, Answer = void> = ScheduleSteps<PhaseTask, readonly Answer[], T>;
 
+/** The work of each worker in a phase. */
+export const listTasks = (phase: string, assignment: Assignment, argument?: unknown): PhaseTask[] =>
+  assignment.map((items) => ({ phase, argument, items }));
+
 /** Runs a phase; returns its answers for all items. */
 export function* runPhase<Answer>(
   phase: string,
   assignment: Assignment,
   argument?: unknown,
 ): PhaseSteps<readonly Answer[], Answer> {
-  const answers = yield assignment.map((items) => ({ phase, argument, items }));
+  const answers = yield listTasks(phase, assignment, argument);
   return answers.flat();
 }
 
@@ -196,6 +205,22 @@ export function* inFlight<T, Answer>(
   const result = yield* body;
   ctx.ended(number);
   return result;
+}
+
+/**
+ * Updates the blocks of a round by the task's phase, and returns their answers in any order. The blocks are distributed by
+ * their measured time, because the time per entry depends on the cache. The result is the same whichever thread has a block.
+ */
+export function* updateRound<Answer>(
+  ctx: ScheduleContext<unknown, unknown>,
+  { phase, argument, round }: Required<Omit<PhaseTask, 'items'>>,
+  costs: Costs,
+): PhaseSteps<readonly Answer[], Answer> {
+  const blocks = onRound(ctx, round, costs.estimate);
+  const body = runRound<Answer>(phase, { round, blocks }, argument);
+  const answers = yield* inFlight(ctx, [listUnorderedBlocks(blocks.flat(), round)], body);
+  blocks.forEach((workerBlocks, worker) => costs.recordTime(workerBlocks, ctx.pushMs(worker)));
+  return answers;
 }
 
 /** Builds the members of a typed program from its phases and its schedule. */

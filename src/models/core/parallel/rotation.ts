@@ -19,6 +19,9 @@ type Topology = Pick<Setup<unknown>, 'hosts' | 'workers'>;
 /** The strata [first, last) of a grid. */
 export type Round = Range & { readonly grid: number };
 
+/** The largest G. */
+export const maxBlocks = 256;
+
 /** Bytes of the column parts that may pile up on a slow host during a round. One part is always allowed. */
 const maxRoundBytes = 16 * 2 ** 20;
 

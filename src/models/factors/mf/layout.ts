@@ -8,6 +8,7 @@ import type { Dataset, Ratings } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import { countGridPartitions } from '../../core/parallel/partition-count.ts';
+import { maxBlocks } from '../../core/parallel/rotation.ts';
 import { f64 } from '../../core/solver/buffers.ts';
 import type { WithBuffers } from '../../core/solver/typed-program.ts';
 
@@ -94,8 +95,6 @@ export function countCacheBlocks(ratings: number): number {
   while (ratings / grid > 4e6 && grid < 64) grid *= 2;
   return grid;
 }
-
-export const maxBlocks = 256;
 
 /** The default G. It follows the data and not the threads, but every host gets a part of the users. */
 export const chooseBlocks = (ratings: number, hosts = 1): number =>

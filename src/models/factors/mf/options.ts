@@ -13,7 +13,8 @@ import {
 } from '../../core/options/options.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import type { Resolved, Resolver } from '../../core/settings/resolver.ts';
-import { maxBlocks, type MfOptions } from './layout.ts';
+import { maxBlocks } from '../../core/parallel/rotation.ts';
+import type { MfOptions } from './layout.ts';
 import { getFitSettings, getMfFacts, type MfFacts } from './packed.ts';
 import type { RowsOptions } from './rows/layout.ts';
 import { lockStepOnly, type Unused } from '../../core/options/unused.ts';

@@ -1,6 +1,6 @@
 // The rotation of item parts in sgd's grid (src/models/core/parallel/rotation.ts).
 import type { Setup } from '../../../engine/program/program.ts';
-import { firstWorkerOfPart } from '../../core/parallel/phases.ts';
+import { findNextWorker } from '../../core/parallel/phases.ts';
 import { chooseDepth, listRounds, type Round } from '../../core/parallel/rotation.ts';
 import type { MfContext } from './context.ts';
 import { getRatings, mfShape, type MfOptions } from './layout.ts';
@@ -15,6 +15,6 @@ export function listPassRounds(
 /** After a block: passes the named pieces of its items to the host that needs them next. */
 export function forwardItems(ctx: MfContext, block: number, names: readonly string[]): void {
   const { grid } = ctx.state.shape;
-  const next = firstWorkerOfPart(ctx, grid, (Math.floor(block / grid) + grid - 1) % grid);
+  const next = findNextWorker(ctx, grid, block);
   for (const name of names) ctx.pass(name, block % grid, next);
 }

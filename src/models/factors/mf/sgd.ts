@@ -26,12 +26,10 @@ import { walkPasses } from '../../../engine/program/passes.ts';
 import { createCosts, type Costs } from '../../../engine/scheduler/costs.ts';
 import {
   blockConflict,
-  inFlight,
-  onRound,
-  runRound,
   onParts,
   definePhases,
   runPhase,
+  updateRound,
   type PhaseRunner,
   type PhaseSteps,
 } from '../../core/parallel/phases.ts';
@@ -58,7 +56,7 @@ import {
 import { sgdBuffers, type SgdBuffers } from './buffers.ts';
 import { sortTestRatings, computeTestError, testPhases } from './test-error.ts';
 import { buildPart, commonPhases, countAndOrder, sortRatings, startWorker } from './prepare.ts';
-import { findStratum, listUnorderedBlocks } from '../../core/parallel/rotation.ts';
+import { findStratum } from '../../core/parallel/rotation.ts';
 import { forwardItems, listPassRounds } from './rotation.ts';
 import { inboxPieces } from './redistribute.ts';
 import type { MfState, SgdContext, SgdScheduler } from './context.ts';
@@ -221,14 +219,8 @@ const sumCells = (cells: Float64Array) => cells.reduce((sum, value) => sum + val
 /** Processes each block once, and returns the loss. Without `state` it only measures. */
 function* runStrata(ctx: SgdScheduler, costs: Costs, state?: State): PhaseSteps<number> {
   for (const round of listPassRounds(ctx)) {
-    const blocks = onRound(ctx, round, costs.estimate);
-    const body = runRound<void>('blocks', { round, blocks }, { step: state && { ...state } });
-    if (state === undefined) {
-      yield* body;
-      continue;
-    }
-    yield* inFlight(ctx, [listUnorderedBlocks(blocks.flat(), round)], body);
-    blocks.forEach((workerBlocks, worker) => costs.recordTime(workerBlocks, ctx.pushMs(worker)));
+    const argument = { step: state && { ...state } };
+    yield* updateRound<void>(ctx, { phase: 'blocks', argument, round }, costs);
   }
   return sumCells(ctx.buffers.losses);
 }
@@ -303,8 +295,6 @@ function* steps(ctx: SgdScheduler): PhaseSteps<void> {
   yield* sortRatings(ctx, { side: 'user', isLast: true });
   yield* sortTestRatings(ctx);
   yield* run('build', onParts(ctx, grid));
-  // Blocks are distributed by their measured time, because the time per rating depends on the cache. The result is
-  // the same whichever thread updates a block.
   const costs = createCosts((block) => countBlockRatings(ctx, block));
   yield* trainPasses(ctx, costs);
   yield* learnGridChoices(ctx);

@@ -17,7 +17,8 @@ import { roundPartitions } from '../../core/parallel/partition-count.ts';
 import { minPartitions } from '../../../base/world.ts';
 import { BUCKETS_BYTES } from '../../../engine/memory/bindings/linear/columns.ts';
 
-type ColumnContext = Pick<Context<unknown>, 'arena' | 'kernels' | 'scratch' | 'poll'>;
+/** Its `kernels` are all built-in ones. */
+export type ColumnContext = Pick<Context<unknown>, 'arena' | 'kernels' | 'scratch' | 'poll'>;
 
 /** Scratch of a program that sorts columns. */
 export const columnsScratchBytes = BUCKETS_BYTES;
@@ -56,7 +57,7 @@ export function chooseColumnPartitions(
 export type RowChunks = Iterable<readonly [count: number, first: number, directory: number]>;
 
 /** Splits a row index into chunks of about a millisecond of work. */
-function chunkRowIndex(
+export function chunkRowIndex(
   ctx: Pick<ColumnContext, 'poll'>,
   data: Samples,
   { at, count }: { readonly at: number; readonly count: number },

@@ -4,9 +4,10 @@
 //
 //   a partition's record   Σ x of `count` variables │ Σ x² │ Σ x_j x_k, `count` for each of `newCount`
 import { defineState, type Steps } from '../../../core/solver/solver.ts';
+import { multiplyColumn } from '../../shared/column-products.ts';
 import { computeColumnDots } from '../../shared/columns.ts';
 import { phaseSolver, sendPartial, sumPartials, type Driver } from './layout.ts';
-import { getPart, multiplyColumn, readsCandidates } from './worker.ts';
+import { getProductWork, readsCandidates } from './worker.ts';
 
 export const pairKey = (j: number, k: number) => `${Math.min(j, k)} ${Math.max(j, k)}`;
 
@@ -17,7 +18,7 @@ const measurePairs = phaseSolver.task(
   'audit',
   readsCandidates,
   (ctx, { index }, { count, newCount }) => {
-    const part = getPart(ctx, index);
+    const part = getProductWork(ctx, index);
     const { columns, column } = part;
     const out = sendPartial(ctx, index, (2 + newCount) * count);
     const list = { at: ctx.buffers.candidates.byteOffset, count };

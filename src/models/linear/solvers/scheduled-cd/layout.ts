@@ -6,6 +6,7 @@ import { defineResultTable } from '../../shared/results.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Setup } from '../../../../engine/program/program.ts';
 import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
+import { countCandidates } from '../../../core/parallel/descent.ts';
 import { f32, f64, i32, viewRecord } from '../../../core/solver/buffers.ts';
 import { Solver } from '../../../core/solver/solver.ts';
 
@@ -95,7 +96,8 @@ function getPhasesShape({ data, options, partitions }: Setup<PhasesOptions>) {
     /** Number of phases with records. A record is needed until all workers have applied the phase's changes. */
     slots: 2 * pipeline + 4,
     /** Largest number of variables whose moments are requested at once; 0 without a filter. */
-    candidates: schedule.threshold < 1 ? Math.min(variables, (pipeline + 3) * size) : 0,
+    candidates:
+      schedule.threshold < 1 ? countCandidates({ variables, phaseSize: size, depth: pipeline }) : 0,
   };
 }
 

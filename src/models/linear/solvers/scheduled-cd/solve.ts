@@ -1,6 +1,5 @@
-// Coordinate descent by phases, the scheduler's side.
+// Coordinate descent by phases, the scheduler's side. Its loop is in src/models/core/parallel/descent.ts.
 //
-//   candidates ─▶ moments, where they are not known ─▶ phase ─▶ … pipeline … ─▶ update
 //   update     w_j ← S(h_j w_j − g_j, l1) / (h_j + l2)      each on its own, all of a phase at once
 //   priority   |Δ_j| √h_j: half its square is a lower bound on the step's gain
 //
@@ -9,11 +8,7 @@
 // Standardizing is implicit too: the stored columns never change. This file solves for one λ; path.ts has the whole
 // run.
 import { createPrng } from '../../../../base/prng.ts';
-import { waitFor, type Ticket } from '../../../../engine/program/steps.ts';
-import {
-  createCorrelations,
-  type Correlations,
-} from '../../../../engine/scheduler/correlations.ts';
+import type { Correlations } from '../../../../engine/scheduler/correlations.ts';
 import {
   createSchedule,
   type Phase,
@@ -21,27 +16,20 @@ import {
 } from '../../../../engine/scheduler/schedule.ts';
 import { auditPairs } from './audit.ts';
 import { certify } from './certificate.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
-import { postTask } from './flow.ts';
+import { advance, createFilter, drain, type Descent } from '../../../core/parallel/descent.ts';
+import type { Steps, TaskCall } from '../../../core/solver/solver.ts';
 import { sumPartials, trace, maxTraceRows, viewPhase } from './layout.ts';
 import type { Problem } from './scheduler.ts';
 import { computeProducts, pushPhase, resetScores } from './worker.ts';
 
-/** A phase in flight. Its sums are complete after `waitFor` its ticket. */
-type PhaseInFlight = Phase & { readonly ticket: Ticket<unknown>; readonly offset: number };
-
-export type SolverState = {
+export type SolverState = Descent<TaskCall, unknown> & {
   readonly problem: Problem;
-  schedule: Schedule;
   readonly correlations: Correlations | undefined;
-  readonly prng: ReturnType<typeof createPrng>;
-  readonly flights: PhaseInFlight[];
-  readonly counts: { updates: number; phases: number; turnedDown: number; certificates: number };
+  readonly counts: { certificates: number };
   /** `start`: the objective at w = 0. `best`: the lowest objective so far. `dual`: the best lower bound so far. */
   start: number;
   best: number;
   dual: number;
-  diverged: boolean;
   /** Number of nonzero coefficients at the best point. */
   nonzeros: number;
   /** Objective at the last certificate. */
@@ -70,10 +58,12 @@ function createPhaseSchedule(
 
 export function createSolverState(problem: Problem): SolverState {
   const { ctx, shape } = problem;
-  const { threshold } = ctx.options.schedule;
-  const slots = Math.max(2, Math.min(shape.variables, Math.max(4096, 4 * shape.candidates)));
-  const correlations = threshold < 1 ? createCorrelations({ threshold, slots }) : undefined;
-  return {
+  const { schedule, pipeline } = ctx.options;
+  const size = { variables: shape.variables, phaseSize: shape.size, depth: pipeline };
+  const correlations = createFilter(schedule.threshold, size);
+  const solver: SolverState = {
+    ctx,
+    pipeline,
     problem,
     schedule: createPhaseSchedule(problem, correlations),
     correlations,
@@ -87,12 +77,15 @@ export function createSolverState(problem: Problem): SolverState {
     diverged: false,
     last: Infinity,
     nonzeros: 0,
+    measure: (list) => recordMoments(problem, correlations!, list),
+    begin: (phase) => beginPhase(solver, phase),
   };
+  return solver;
 }
 
 /** Computes the Gram entries of the variables in `list` for the filter. With an intercept they are centred. */
 function* recordMoments(
-  { problem }: SolverState,
+  problem: Problem,
   correlations: Correlations,
   list: Int32Array,
 ): Steps<void> {
@@ -113,54 +106,42 @@ function* recordMoments(
   correlations.note(list, gram);
 }
 
-/** Returns the next phase, once its candidates have been measured; undefined if none can begin. */
-function* nextPhase(solver: SolverState): Steps<Phase | undefined> {
-  const { schedule, correlations, prng } = solver;
-  for (;;) {
-    const unknown = schedule.candidates(prng);
-    if (unknown.length > 0 && correlations) yield* recordMoments(solver, correlations, unknown);
-    const phase = schedule.next(prng);
-    if (phase !== undefined || unknown.length === 0) return phase;
-  }
-}
-
-function* beginPhase(solver: SolverState, phase: Phase): Steps<void> {
-  const { problem, flights, counts } = solver;
+function* beginPhase(
+  { problem, flights }: SolverState,
+  phase: Phase,
+): ReturnType<SolverState['begin']> {
   const { ctx, delivered: from, ended: to, offset: t } = problem;
   const { list } = viewPhase(ctx, phase.number);
   list[0] = phase.picked.length;
   list.set(phase.picked, 1);
   ctx.shareArray(list.subarray(0, phase.picked.length + 1));
   if (ctx.options.audit && ctx.options.schedule.threshold < 1) {
-    const inFlight = flights.flatMap(({ picked }) => Array.from(picked));
+    const inFlight = flights.flatMap((flight) => Array.from(flight.phase.picked));
     yield* auditPairs(ctx, phase.picked, inFlight);
   }
-  ctx.began(phase);
-  const ticket = yield* postTask(ctx, pushPhase(ctx, { phase: phase.number, t, from, to }));
+  // The task has a single step.
+  const works = pushPhase(ctx, { phase: phase.number, t, from, to }).next().value as TaskCall[];
   problem.delivered = to;
-  flights.push({ ...phase, ticket, offset: t });
-  counts.updates += phase.picked.length;
-  counts.phases += 1;
-  counts.turnedDown += phase.rejectedCount;
+  return { works, update: () => update(problem, phase, t) };
 }
 
 const softThreshold = (x: number, by: number) => Math.sign(x) * Math.max(0, Math.abs(x) - by);
 
-/** Moves each variable of the phase to the minimum of its quadratic bound, using the phase's own gradient. */
-function update(problem: Problem, flight: PhaseInFlight): Float64Array {
+/** Moves each variable of the phase to the minimum of its quadratic bound, using the gradient and offset that it saw. */
+function update(problem: Problem, phase: Phase, offset: number): Float64Array {
   const { ctx, means, inverses, curvatures, weights } = problem;
   const { options, shape } = ctx;
   const { l1, l2 } = problem;
   const n = problem.shape.rows;
-  const { changes, sums } = viewPhase(ctx, flight.number);
+  const { changes, sums } = viewPhase(ctx, phase.number);
   const sumCell = (cell: number) => {
     let sum = 0;
     for (let i = cell; i < sums.length; i += shape.size + 1) sum += sums[i]!;
     return sum;
   };
   // The sum of the loss slopes g over all rows, at the weights that the phase saw.
-  const slopes = options.loss === 'square' ? -n * flight.offset : sumCell(shape.size);
-  const moved = Float64Array.from(flight.picked, (j, i) => {
+  const slopes = options.loss === 'square' ? -n * offset : sumCell(shape.size);
+  const moved = Float64Array.from(phase.picked, (j, i) => {
     const [m = 0, r = 1, h = 0, w = 0] = [means[j], inverses[j], curvatures[j], weights[j]];
     const gradient = ((sumCell(i) - slopes * m) * r) / n;
     const c = problem.damping * h;
@@ -173,31 +154,18 @@ function update(problem: Problem, flight: PhaseInFlight): Float64Array {
   // Update the intercept only once every `pipeline` + 1 phases. The phases in between began before the last update,
   // so their gradients do not include it.
   if (options.loss === 'logistic' && options.fitIntercept) {
-    if (flight.number % (options.pipeline + 1) === 0) {
+    if (phase.number % (options.pipeline + 1) === 0) {
       problem.offset -= (4 * slopes) / (n * problem.rowWeight);
     }
   }
-  ctx.shareArray(changes.subarray(0, flight.picked.length));
+  ctx.shareArray(changes.subarray(0, phase.picked.length));
   problem.ended += 1;
   return moved;
 }
 
-/** Waits for the oldest phase in flight, and applies its changes. */
-function* finishOldestPhase(solver: SolverState): Steps<void> {
-  const { problem, flights, schedule } = solver;
-  const flight = flights.shift();
-  if (flight === undefined) return;
-  yield* waitFor(problem.ctx, flight.ticket);
-  const moved = update(problem, flight);
-  problem.ctx.ended(flight.number);
-  if (moved.every(Number.isFinite)) schedule.done(flight.number, moved);
-  else solver.diverged = true;
-}
-
 /**
- * Sets each variable's priority to how far it would move, given the gradient of the last certificate. Priorities from
- * past updates (|Δ|) are not enough: the filter would keep rejecting a variable that correlates with one of higher
- * priority. On clusters of near-duplicate columns the run would then stall above the optimum.
+ * Sets each variable's priority to how far it would move, given the gradient of the last certificate. That is a better
+ * priority than its last change.
  */
 function refreshPriorities({ problem, schedule }: SolverState): void {
   const { ctx, weights, curvatures, shape } = problem;
@@ -227,7 +195,7 @@ function increaseDamping(problem: Problem, times: number): boolean {
 function* restart(solver: SolverState): Steps<void> {
   const { problem, flights } = solver;
   const { ctx } = problem;
-  flights.splice(0).forEach(({ number }) => ctx.ended(number));
+  flights.splice(0).forEach(({ phase }) => ctx.ended(phase.number));
   yield* resetScores(ctx, 0);
   problem.weights.fill(0);
   Object.assign(problem, { offset: 0, ended: 0, delivered: 0 });
@@ -240,10 +208,10 @@ const maxGrowth = 2;
 
 /** Measures the current point with a certificate. Returns true if the run is to end. */
 function* checkConvergence(solver: SolverState): Steps<boolean> {
-  const { problem, flights, counts } = solver;
+  const { problem, counts } = solver;
   const { ctx } = problem;
   const { tol, relativeTo, schedule, damping } = ctx.options;
-  while (flights.length > 0 && !solver.diverged) yield* finishOldestPhase(solver);
+  yield* drain(solver);
   if (!solver.diverged) {
     const { objective, dual } = yield* certify(problem);
     if (solver.start === 0) solver.start = objective;
@@ -283,8 +251,8 @@ function saveIfBest(solver: SolverState, objective: number): void {
 
 /** Solves for one λ, from the current weights, in at most `passes` passes. */
 export function* solveLambda(solver: SolverState, lambda: number): Steps<void> {
-  const { problem, flights, counts } = solver;
-  const { maxIter, certifyEvery, pipeline, l1Ratio } = problem.ctx.options;
+  const { problem, counts } = solver;
+  const { maxIter, certifyEvery, l1Ratio } = problem.ctx.options;
   const { variables } = problem.shape;
   problem.l1 = lambda * l1Ratio;
   problem.l2 = lambda * (1 - l1Ratio);
@@ -294,11 +262,7 @@ export function* solveLambda(solver: SolverState, lambda: number): Steps<void> {
   let done = yield* checkConvergence(solver);
   let certifyAt = initialUpdates + certifyEvery * variables;
   while (!done) {
-    while (flights.length > pipeline && !solver.diverged) yield* finishOldestPhase(solver);
-    const phase = yield* nextPhase(solver);
-    const idle = phase === undefined && flights.length === 0;
-    if (phase !== undefined) yield* beginPhase(solver, phase);
-    else yield* finishOldestPhase(solver);
+    const idle = !(yield* advance(solver));
     const shouldStop =
       counts.updates >= maxUpdates || idle || solver.diverged || problem.ctx.ending;
     if (!shouldStop && counts.updates < certifyAt) continue;

@@ -3,7 +3,8 @@
 import { allocateArray, callKernel, f64, i32, viewRecord } from '../../../core/solver/buffers.ts';
 import { defineState } from '../../../core/solver/solver.ts';
 import { clear } from '../../../core/solver/vectors.ts';
-import { locateColumn, type ColumnList, type Columns } from '../../shared/column-file.ts';
+import type { ColumnList, Columns } from '../../shared/column-file.ts';
+import { computeColumnProducts, type ProductWork } from '../../shared/column-products.ts';
 import {
   addColumns,
   computeColumnDots,
@@ -46,7 +47,7 @@ const getState = defineState((ctx: Worker) => ({
   marks: clear(ctx, allocateArray(ctx, i32(ctx.shape.candidates > 0 ? ctx.shape.variables : 0))),
 }));
 
-export const getPart = (ctx: Worker, index: number): Part => getState(ctx).parts[index]!;
+const getPart = (ctx: Worker, index: number): Part => getState(ctx).parts[index]!;
 
 /** Σ (z + t)²/2, Σ (z + t) and Σ (z + t) y. */
 function sumSquaredLoss(ctx: Worker, { columns, y, z }: Part, t: number): Float64Array {
@@ -106,20 +107,10 @@ export const sumSquares = phaseSolver.task(
   },
 );
 
-/** Writes the dot products of the column whose number is at `single` with the listed columns. */
-export function multiplyColumn(
-  ctx: Worker,
-  { columns, column }: Part,
-  { single, list, out }: { single: number; list: ColumnList; out: number },
-): void {
-  const { cells } = getState(ctx);
-  const term = { list: { at: single, count: 1 }, a: cells.byteOffset, v: column };
-  cells[0] = 1;
-  addColumns(ctx, columns, term);
-  computeColumnDots(ctx, columns, { list, v: column, out });
-  // Subtracting the column again leaves exact zeros.
-  cells[0] = -1;
-  addColumns(ctx, columns, term);
+/** A partition's columns, with the worker's memory for their products. */
+export function getProductWork(ctx: Worker, index: number): ProductWork {
+  const { cells, marks } = getState(ctx);
+  return { ...getPart(ctx, index), cell: cells, marks: marks.byteOffset };
 }
 
 export const readsCandidates = {
@@ -127,35 +118,16 @@ export const readsCandidates = {
   extents: (_: unknown, { count }: MomentsRequest) => ({ candidates: count }),
 } as const;
 
-/**
- * Computes the dot product of each new candidate's column with every candidate's column: `newCount` × `count` values.
- * It takes the cheaper of two ways: scanning the columns of all candidates, or scanning the rows in which the new
- * candidate occurs. So a rare column costs only its own few rows.
- */
+/** Computes the dot product of each new candidate's column with every candidate's column: `newCount` × `count` values. */
 export const computeProducts = phaseSolver.task(
   'moments',
   readsCandidates,
   (ctx, { index }, { count, newCount }) => {
-    const part = getPart(ctx, index);
-    const { columns, directory } = part;
-    const { candidates } = ctx.buffers;
-    const list = { at: candidates.byteOffset, count };
-    const products = sendPartial(ctx, index, newCount * count);
-    const entries = (k: number) =>
-      columns.dense ? { count: columns.rows, at: 0 } : locateColumn(ctx, columns, candidates[k]!);
-    let totalEntries = 0;
-    for (let k = 0; k < count; k++) totalEntries += entries(k).count;
-    const rowLength = columns.nonzeros / Math.max(1, columns.rows);
-    const marks = getState(ctx).marks.byteOffset;
-    if (!columns.dense) ctx.kernels.phase_mark(count, list.at, marks, 1);
-    for (let k = 0; k < newCount; k++) {
-      const out = products + k * count * 8;
-      const candidate = entries(k);
-      if (!columns.dense && candidate.count * rowLength < totalEntries) {
-        ctx.kernels.phase_products(count, candidate.count, candidate.at, directory, marks, out);
-      } else multiplyColumn(ctx, part, { single: list.at + k * 4, list, out });
-    }
-    if (!columns.dense) ctx.kernels.phase_mark(count, list.at, marks, 0);
+    computeColumnProducts(ctx, getProductWork(ctx, index), {
+      list: { at: ctx.buffers.candidates.byteOffset, count },
+      some: { first: 0, last: newCount },
+      out: sendPartial(ctx, index, newCount * count),
+    });
   },
 );
 
