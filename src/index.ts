@@ -113,6 +113,7 @@ export type { CheckpointOptions } from './apps/api/options/checkpoint.ts';
 export type { FitOptions } from './apps/api/estimators/estimator.ts';
 export type { FitSummary } from './apps/api/fitted/fitted.ts';
 export type {
+  BufferSpec,
   Context,
   LocalRows,
   LocalState,
@@ -133,6 +134,25 @@ export {
   type LearningContext,
   type CustomProgram,
 } from './models/custom/define.ts';
+export { defineCoordinates } from './models/custom/coordinates/define.ts';
+export type {
+  Coordinates,
+  DataVector,
+  PartialContext,
+  UpdateContext,
+  VariableContext,
+} from './models/custom/coordinates/types.ts';
+export { defineRotation } from './models/custom/rotation/define.ts';
+export type {
+  BlockContext,
+  BlockTable,
+  RatingsBlock,
+  Rotation,
+  RotationTable,
+  TokensBlock,
+} from './models/custom/rotation/types.ts';
+export type { KernelContext, ProgramSetup } from './models/custom/scheduled.ts';
+export type { Prng } from './base/prng.ts';
 export type { CustomObjective, ObjectiveBatch } from './models/core/options/custom-objective.ts';
 export type { OptionDeclaration } from './models/custom/options.ts';
 export type { Batch } from './models/custom/batches.ts';
@@ -160,16 +180,28 @@ export {
   type Ticket,
 } from './engine/program/steps.ts';
 export { walkPasses, type Passes } from './engine/program/passes.ts';
-export type { Parts, Plain } from './engine/program/pass-state.ts';
+export type { Parts, Plain, ShardedState } from './engine/program/pass-state.ts';
 export { createCoordinator, createSchedule } from './engine/program/saved-schedules.ts';
-export type { Schedule, ScheduleState } from './engine/scheduler/schedule.ts';
+export type {
+  Phase,
+  Schedule,
+  ScheduleOptions,
+  ScheduleState,
+} from './engine/scheduler/schedule.ts';
 export { createShard } from './engine/scheduler/shards.ts';
-export { createCorrelations } from './engine/scheduler/correlations.ts';
-export type { Corpus, Ratings, SampleBlock, Samples } from './engine/dataset/dataset.ts';
+export { createCorrelations, type Correlations } from './engine/scheduler/correlations.ts';
+export type {
+  Corpus,
+  RatingBlock,
+  Ratings,
+  SampleBlock,
+  Samples,
+} from './engine/dataset/dataset.ts';
 export type { DocumentRow } from './engine/dataset/rows/documents.ts';
 export type { RatingRow } from './engine/dataset/rows/ratings.ts';
 export type { Rows, SampleRow } from './engine/dataset/rows/samples.ts';
 export type { Optimizer, Reducer, TableSpec } from './engine/parameter-server/types.ts';
 export type { TableRow, TableView } from './engine/parameter-server/views.ts';
+export type { Pieces } from './engine/memory/pieces.ts';
 export type { Arena } from './engine/memory/arena.ts';
 export { SystemError, exitCodeOf, type ErrorCode } from './base/errors.ts';

@@ -3,6 +3,7 @@
 /** Position in a stream of random numbers. */
 export type PrngState = readonly [a: number, b: number, c: number, d: number];
 
+/** A seeded generator of random numbers. */
 export type Prng = {
   /** The position, for `resumePrng`. */
   state(): PrngState;

@@ -21,6 +21,8 @@ const shortened: Readonly<Record<string, readonly string[]>> = {
   '10-factorization.ts': ['--max-iter', '4'],
   '11-embeddings.ts': ['--max-iter', '3'],
   '12-bpr.ts': ['--max-iter', '2'],
+  '13-lasso.ts': ['--max-iter', '2'],
+  '14-rotation.ts': ['--max-iter', '2'],
 };
 
 test('examples are numbered consecutively from 01', () => {
@@ -36,6 +38,16 @@ test('the tutorial on custom algorithms shows the code of its example', () => {
   );
   assert.match(read('examples/12-bpr.ts'), program.slice(program.indexOf('export const program')));
   assert.match(read('examples/bpr.kernel.ts').replaceAll(/^ {4}/gm, ''), loop);
+});
+
+test('the tutorial on the lasso shows its example, and the short programs have at most 25 lines', () => {
+  const read = (path: string) => readFileSync(join(packageFolder, path), 'utf8');
+  const findProgram = (page: string, name: string) =>
+    new RegExp(`^// ${name}\\n([^]*?)\\n\`\`\`$`, 'm').exec(read(`docs/${page}.md`))![1]!;
+  const lasso = findProgram('tutorials/scheduled-lasso', 'lasso.mjs');
+  assert.match(read('examples/13-lasso.ts'), lasso);
+  for (const code of [lasso, findProgram('distributed/model-parallel', 'factors.mjs')])
+    assert.ok(code.split('\n').length <= 25, code);
 });
 
 for (const name of examples) {

@@ -88,6 +88,7 @@ function filterCandidates(
   };
 }
 
+/** The variables that a schedule has chosen to update together. */
 export type Phase = {
   readonly number: number;
   /** Variables to update at once; never empty. */

@@ -70,6 +70,7 @@ export type Schedule = {
   restore(state: ScheduleState): void;
 };
 
+/** The options of `createSchedule`. */
 export type ScheduleOptions = {
   readonly kind: ScheduleKind;
   readonly variables: number;

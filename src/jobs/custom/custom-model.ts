@@ -16,6 +16,7 @@ import {
   type ScalarOptions,
 } from '../../models/core/options/options.ts';
 import { createCheckpointHooks } from '../../models/core/train/checkpoint-hooks.ts';
+import { withDataPartitions } from '../../models/core/parallel/partition-count.ts';
 import { reportAudit } from '../../models/core/train/run.ts';
 import { isShardedModel } from '../../models/store/windows.ts';
 import { getDeclaration } from '../../models/custom/declared.ts';
@@ -132,10 +133,11 @@ async function runProgram(
           if (event.kind === 'progress') last = { ...last, ...event.values };
           session.onEvent(event, thread);
         },
-        ...(isShortForm(program) && {
-          objective: (tables: RunResult['plan']['tables']) =>
-            computeLoss(session, { program, origin }, { data, options }, tables),
-        }),
+        ...(isShortForm(program) &&
+          program.model.once && {
+            objective: (tables: RunResult['plan']['tables']) =>
+              computeLoss(session, { program, origin }, { data, options }, tables),
+          }),
       },
     ),
   );
@@ -270,6 +272,8 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
       findUnscoredReason(custom, hosts > 1 && hasCachedTable(custom, data, values)) !== undefined,
     readsFiles: isShortForm(program) && program.model.loads,
     ...(isShortForm(program) && program.model.shuffle === true && { shuffles: () => true }),
+    ...(isShortForm(program) &&
+      program.model.countPartitions && { countPartitions: program.model.countPartitions }),
     options: toOptionSpecs(toOptionTable(options ?? {})),
     defaultMaxIter: maxIter ?? 1,
     ...(!hasProbabilities(program) && {
@@ -280,7 +284,8 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
       const unused = isShortForm(program) ? program.model.warnings : undefined;
       const [mistake] = [...warnings, ...(unused ?? [])];
       if (mistake !== undefined) throwConfigError(mistake);
-      return withErrorLocation(custom.origin, () => fit(session, custom, request));
+      const partitioned = withDataPartitions(session, model, request);
+      return withErrorLocation(custom.origin, () => fit(partitioned, custom, request));
     },
     evaluate: (session, trained, data) => evaluateProgram(session, custom, { trained, data }),
     predict: (session, trained, data, { probabilities }) =>

@@ -16,8 +16,9 @@ import { computeMeanLoss, type CustomProgram } from '../../models/custom/define.
 import { metadataBuffer, readMetadata } from '../../models/custom/metadata.ts';
 import { partsBuffer, type ReaderOptions } from '../../models/custom/reader.ts';
 import { bufferAddress, sumPartitions, viewBufferF64 } from '../../models/custom/run-buffers.ts';
+import { readRunRecord, recordBuffer, type RunRecord } from '../../models/custom/run-record.ts';
 import { hasProbabilities, scoreSum, type ScorerOptions } from '../../models/custom/scorer.ts';
-import { readPassCount, readPassTotals as sumsOf } from '../../models/custom/sums.ts';
+import { readPassCount, readPassTotals as sumsOf, type ReadRow } from '../../models/custom/sums.ts';
 import { createTableReader } from '../../models/custom/trained-tables.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
 import type { ProgramSource } from '../../engine/runtime/plan.ts';
@@ -215,15 +216,21 @@ type RunSummary = Pick<TrainOutcome, 'objective' | 'converged' | 'nIter' | 'metr
 /** If the loss grows by more than this factor in a pass, the cause is not rounding or batch noise. */
 const growth = 1.01;
 
+function readLastPasses(read: ReadRow): RunRecord {
+  const nIter = readPassCount(read);
+  const [now = {}, before] = [0, 1].map((back) => sumsOf(read, nIter - back));
+  return { nIter, now, before };
+}
+
 /** The sums of the last pass, and whether the program's `stop` rule says it has converged. */
 export function summarizeRun(
   session: Session,
-  { model }: CustomProgram,
+  { model, schedule }: CustomProgram,
   done: RunResult,
 ): RunSummary {
-  const read = createTableReader(session, done);
-  const nIter = readPassCount(read);
-  const [now = {}, before] = [0, 1].map((back) => sumsOf(read, nIter - back));
+  const { nIter, now, before, ...verdict } = schedule
+    ? readRunRecord(session.host.arena, bufferAddress(done, recordBuffer))
+    : readLastPasses(createTableReader(session, done));
   const objective = computeMeanLoss(now) ?? NaN;
   if (now['loss'] === 0 && now['rows'] === 0) {
     const problem = 'the objective is loss / rows, but ctx.sum counted no rows in the last pass';
@@ -237,7 +244,8 @@ export function summarizeRun(
     );
   }
   const end = { nIter, objective, metrics: now };
-  if (model.stop === undefined || before === undefined) return { ...end, converged: null };
+  if (model.stop === undefined || before === undefined)
+    return { ...end, converged: null, ...verdict };
   const isEnough = model.stop(now, before);
   // A `stop` rule like `before - now < little` also holds if the loss grows.
   const grew = (now['loss'] ?? 0) > growth * (before['loss'] ?? Infinity);
@@ -267,7 +275,7 @@ export async function computeLoss(
   const declared = initializers.filter(([name]) => !name.startsWith('#'));
   const all = await collective(session.world, 'losses', async (comm) => {
     const done = await runLocally(session, {
-      program: withInitialRows(program.model.once(), Object.fromEntries(declared)),
+      program: withInitialRows(program.model.once!(), Object.fromEntries(declared)),
       source: origin.source,
       userKernels: origin.userKernels,
       data: localData(data),

@@ -75,7 +75,9 @@ export function* warnAboutRun(
     return;
   }
   for (const table of listUserTables(run)) {
-    if (table.cache !== undefined || !(yield* isEmpty(arena, table))) continue;
+    // An owned table is written in place, and may well be zeros, like the weights of a lasso.
+    if (table.cache !== undefined || table.access === 'owned') continue;
+    if (!(yield* isEmpty(arena, table))) continue;
     const hint = 'update it with inc in a push; get returns a copy';
     warn(`table "${table.name}" is all zeros: ${hint}`);
   }

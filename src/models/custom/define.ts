@@ -6,6 +6,7 @@
 import { assert } from '../../base/assert.ts';
 import { splitRange } from '../../base/ranges.ts';
 import { trapOwn } from '../../base/renamed-fields.ts';
+import type { DataSize } from '../../base/world.ts';
 import { countRecords, type Dataset, type Labelling } from '../../engine/dataset/dataset.ts';
 import type { Corpus, Ratings, Samples } from '../../engine/dataset/dataset.ts';
 import type { DocumentRow } from '../../engine/dataset/rows/documents.ts';
@@ -154,8 +155,10 @@ export type CustomModel = {
   /** True for `reads: 'features'`. */
   readonly readsFeatures: boolean;
   readonly stop: ((now: Sums, before: Sums) => boolean) | undefined;
-  /** Returns a single-pass variant of the program, in which no push sees another push's changes. */
-  once(): CustomProgram;
+  /** Without a schedule: returns a single-pass variant of the program, in which no push sees another push's changes. */
+  readonly once?: () => CustomProgram;
+  /** The default number of partitions, if it follows the data. */
+  readonly countPartitions?: (size: DataSize) => number;
 };
 
 type PassOptions = { readonly passes?: number };

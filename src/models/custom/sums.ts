@@ -83,18 +83,30 @@ function publishNames(ctx: Tables, text: string): void {
   );
 }
 
+/** What `ctx.sum` does. @throws ERR_PROGRAM */
+export function addToSums(sums: Record<string, number>, values: Sums): void {
+  const invalid = Object.values(values).find((value) => typeof value !== 'number');
+  if (typeof values !== 'object' || invalid !== undefined) {
+    const rule = 'ctx.sum takes an object of numbers, as in ctx.sum({ loss, rows })';
+    throw new SystemError('ERR_PROGRAM', `${rule}, got ${JSON.stringify(invalid ?? values)}`);
+  }
+  for (const name in values) sums[name] = (sums[name] ?? 0) + values[name]!;
+}
+
+/** @throws ERR_PROGRAM if the sums of a pass have too many names, or too long ones */
+export function checkSumNames(names: readonly string[]): void {
+  if (names.length <= sumsMax && JSON.stringify(names).length < nameCharacters) return;
+  const rule = `ctx.sum has at most ${sumsMax} names of ${nameCharacters} characters`;
+  throw new SystemError('ERR_PROGRAM', `${rule}, got ${names.length}`);
+}
+
 /** Collects the sums of a worker's partitions in the current pass. */
 export function createPassSums() {
   const byPartition = new Map<number, Record<string, number>>();
   return {
     add(partition: number, values: Sums): void {
-      const invalid = Object.values(values).find((value) => typeof value !== 'number');
-      if (typeof values !== 'object' || invalid !== undefined) {
-        const rule = 'ctx.sum takes an object of numbers, as in ctx.sum({ loss, rows })';
-        throw new SystemError('ERR_PROGRAM', `${rule}, got ${JSON.stringify(invalid ?? values)}`);
-      }
       const sums = byPartition.get(partition) ?? {};
-      for (const [name, value] of Object.entries(values)) sums[name] = (sums[name] ?? 0) + value;
+      addToSums(sums, values);
       byPartition.set(partition, sums);
     },
     /** Writes the sums of a partition; called in its last push of a pass. */
@@ -103,10 +115,7 @@ export function createPassSums() {
       byPartition.delete(partition);
       const names = Object.keys(sums).sort();
       const text = JSON.stringify(names);
-      if (names.length > sumsMax || text.length >= nameCharacters) {
-        const rule = `ctx.sum has at most ${sumsMax} names of ${nameCharacters} characters`;
-        throw new SystemError('ERR_PROGRAM', `${rule}, got ${names.length}`);
-      }
+      checkSumNames(names);
       if (partition === 0 && names.length > 0) publishNames(ctx, text);
       const bits = toWords(names.map((name) => sums[name]!));
       const words = [pass, names.length === 0 ? 0 : hashText(text), ...bits];

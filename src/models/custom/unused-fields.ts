@@ -39,18 +39,41 @@ const common = [
   'prepare',
 ];
 
+const scheduled = ['name', 'options', 'maxIter', 'start', 'update', 'predict', 'probabilities'];
+
 /** The fields that each function of the short form reads. */
 const shortFormFields = {
   defineSamples: [...common, 'labels', 'shuffle'],
   defineRatings: [...common, 'shuffle'],
   defineDocuments: common,
   defineRows: common,
+  defineRotation: [...scheduled, 'input', 'tables', 'local', 'stop'],
+  defineCoordinates: [
+    ...scheduled,
+    'labels',
+    'variables',
+    'group',
+    'intercept',
+    'push',
+    'dependence',
+    'loss',
+    'penalty',
+    'tol',
+    'schedule',
+    'phaseSize',
+    'dependencyThreshold',
+    'pipeline',
+  ],
 };
 
 export type ShortForm = keyof typeof shortFormFields;
 
 /** A method that resembles no field may be a helper, which the program calls itself. */
-function listUnused(owner: string, object: object, fields: readonly string[]): readonly string[] {
+export function listUnused(
+  owner: string,
+  object: object,
+  fields: readonly string[],
+): readonly string[] {
   return Object.entries(object).flatMap(([name, value]) => {
     if (value === undefined || fields.includes(name)) return [];
     const nearest = findNearestWord(name, fields) ?? fields.find((field) => name.startsWith(field));
