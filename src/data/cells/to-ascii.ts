@@ -8,8 +8,9 @@ const ZEROS = '٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐';
 /** Zero-width characters and Unicode spaces, which may be around a cell or inside it. */
 const MARKS = '\u00ad\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff';
 const BLANKS = '\u00a0\u2000-\u200a\u202f\u3000';
-const AROUND = `[\\0- ${BLANKS}${MARKS}]+`;
-const EDGES = new RegExp(`^${AROUND}|${AROUND}$`, 'g');
+const AROUND = `[\\0- ${BLANKS}${MARKS}]`;
+// Without the lookbehind, each space inside a text would be tried as the start of its end.
+const EDGES = new RegExp(`^${AROUND}+|(?<!${AROUND})${AROUND}+$`, 'g');
 
 /** 年 and 月 become a hyphen; 時 and 分 become a colon if digits follow. MERIDIEMS become a trailing am or pm. */
 const RULES: readonly (readonly [string, string])[] = [

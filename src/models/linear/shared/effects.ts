@@ -6,7 +6,7 @@ import type { Effects, CurvePoint } from '../../explain/explanation.ts';
 import { formatChange, formatValue, wordTexts, type Field } from '../../explain/fields.ts';
 import {
   getColumnMoments,
-  setFieldValue,
+  createFieldSetter,
   type ColumnMoments,
   type ExplainedModel,
 } from './linear-model.ts';
@@ -66,16 +66,21 @@ function computeCategoryEffects(
   categories: readonly string[],
 ): Effects {
   const { getSensitivity, scoreChange } = model;
+  const setValue = createFieldSetter(model, field);
   const categoryName = (column: number) => categories[field.columns.indexOf(column)] ?? 'missing';
-  const setColumn = (column: number) => setFieldValue(model, field, field.columns.indexOf(column));
+  const setColumn = (column: number) => setValue(field.columns.indexOf(column));
   const extremes = findExtremeColumns(model, field.columns);
   const adds = scoreChange(setColumn(extremes[1]), setColumn(extremes[0]));
   const [high, low] = adds < 0 ? extremes.toReversed() : extremes;
   return {
     categories: field.columns
-      .map((column) => {
+      .map((column, i) => {
         const coefficient = getSensitivity(column);
-        return { value: categoryName(column), coefficient, ...computeMargin(model, [column]) };
+        return {
+          value: categories[i] ?? 'missing',
+          coefficient,
+          ...computeMargin(model, [column]),
+        };
       })
       .sort((a, b) => b.coefficient - a.coefficient),
     effect: {
@@ -96,7 +101,7 @@ export function computeLinearEffects(model: ExplainedModel, field: Field): Effec
   const [change, size] = chooseTypicalChange(feature, getColumnMoments(model, column));
   const isFlag = feature?.kind === 'truth' || feature?.kind === 'words';
   const adds = isFlag
-    ? scoreChange(setFieldValue(model, field, 0, 0), setFieldValue(model, field, 0, size))
+    ? scoreChange(createFieldSetter(model, field)(0, 0), createFieldSetter(model, field)(0, size))
     : scoreChange(
         () => 0,
         (_cells, output) => size * lines.getWeight(column, output),
@@ -118,12 +123,13 @@ export function computePartialDependence(
 ): readonly CurvePoint[] {
   const { feature, columns } = field;
   const { seen, meanScoreAfter } = model;
+  const setValue = createFieldSetter(model, field);
   if (feature?.kind === 'category') {
     return feature.categories
-      .map((value, i) => ({ value, score: meanScoreAfter(setFieldValue(model, field, i)) }))
+      .map((value, i) => ({ value, score: meanScoreAfter(setValue(i)) }))
       .sort((a, b) => a.score - b.score);
   }
-  const scoreFor = (x: number) => meanScoreAfter(setFieldValue(model, field, 0, x));
+  const scoreFor = (x: number) => meanScoreAfter(setValue(0, x));
   if (feature?.kind === 'truth') {
     return [0, 1].map((x) => ({ value: formatValue(feature, x), score: scoreFor(x) }));
   }

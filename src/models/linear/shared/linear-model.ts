@@ -191,11 +191,17 @@ export const getColumnMoments = (
   deviation: seen?.deviations[column] ?? 0,
 });
 
-/** The change that sets column `index` of a field to `x`, and the field's other columns to 0. */
-export const setFieldValue =
-  ({ lines }: ExplainedModel, { columns }: Field, index: number, x = 1): RowChange =>
-  (cells, output) =>
-    columns.reduce((sum, column, i) => {
-      const value = i === index ? x : 0;
-      return sum + (value - cells[column]!) * lines.getWeight(column, output);
-    }, 0);
+/** Returns the changes that set column `index` of a field to `x`, and the field's other columns to 0. */
+export function createFieldSetter({ lines }: ExplainedModel, { columns }: Field) {
+  // What the field adds to each row's scores. It is the same for all of its categories.
+  const shares = new Map<Parameters<RowChange>[0], number[]>();
+  return (index: number, x = 1): RowChange =>
+    (cells, output) => {
+      const own = shares.get(cells) ?? shares.set(cells, []).get(cells)!;
+      own[output] ??= columns.reduce(
+        (sum, column) => sum + cells[column]! * lines.getWeight(column, output),
+        0,
+      );
+      return x * lines.getWeight(columns[index]!, output) - own[output];
+    };
+}
