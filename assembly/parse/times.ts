@@ -103,14 +103,29 @@ function unitHours(p: usize, end: usize): f64 {
   }
 }
 
+/** True if each part has its own sign, as in `-1 days +23:00:00` and in Python's `-1 day, 23:00:00`. */
+function hasSignedParts(p: usize, end: usize): bool {
+  for (; p < end; p++) {
+    const c = peekByte(p, end);
+    let next = p + 1;
+    if (c == 32 && (peekByte(next, end) == 43 || peekByte(next, end) == 45)) return true;
+    if (c != 44) continue;
+    while (peekByte(next, end) == 32) next++;
+    const n = countDigits(next, end);
+    if (n > 0 && peekByte(next + n, end) == 58) return true;
+  }
+  return false;
+}
+
 /**
  * Parses the trimmed text [p, end), a time of day or a duration, as hours; or returns NaN. 59:30 is hours and minutes,
  * or with `minutesFirst` minutes and seconds.
  */
 export function parseHours(p: usize, end: usize, minutesFirst: bool): f64 {
-  const negative = peekByte(p, end) == 45;
-  if (negative) p++;
+  const hasMinus = peekByte(p, end) == 45;
+  if (hasMinus) p++;
   const isPeriod = (peekByte(p, end) | 32) == 112;
+  const hasOwnSigns = !isPeriod && hasSignedParts(p, end), negative = hasMinus && !hasOwnSigns;
   let hours: f64 = 0, parts = 0, hasTime = !isPeriod;
   if (isPeriod) p++;
   while (p < end) {
@@ -124,10 +139,13 @@ export function parseHours(p: usize, end: usize, minutesFirst: bool): f64 {
       p++;
       continue;
     }
+    const isSigned = (isPeriod || (hasOwnSigns && parts > 0)) && (c == 43 || c == 45);
+    const factor: f64 = (parts == 0 && hasOwnSigns ? hasMinus : isSigned && c == 45) ? -1 : 1;
+    if (isSigned) p++;
     const n = countDigits(p, end);
     if (n == 0 || n > 6) return NaN;
     if (peekByte(p + n, end) == 58) {
-      const clock = colonHours(p, n, end, minutesFirst && parts == 0);
+      const clock = factor * colonHours(p, n, end, minutesFirst && parts == 0);
       return negative ? -hours - clock : hours + clock;
     }
     let value = parseInteger(p, n);
@@ -145,7 +163,7 @@ export function parseHours(p: usize, end: usize, minutesFirst: bool): f64 {
     if (meridiem >= 0) return p + letters == end && digits == 0 ? (value % 12) + <f64>meridiem : NaN;
     const unit = unitHours(p, p + letters);
     if (unit != unit || (!hasTime && unit < 1)) return NaN;
-    hours += value * unit;
+    hours += factor * value * unit;
     p += letters;
     if (peekByte(p, end) == 46) p++;
     parts++;

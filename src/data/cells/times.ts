@@ -31,12 +31,16 @@ function parseClockHours(text: string, minutesFirst: boolean): number {
   return a >= 1 && a <= 12 ? hours + meridiemHours(meridiem) - (a === 12 ? 12 : 0) : NaN;
 }
 
-/** NaN if the text is not a time. 59:30 is hours and minutes, or with `minutesFirst` minutes and seconds. */
+/**
+ * NaN if the text is not a time. 59:30 is hours and minutes, or with `minutesFirst` minutes and seconds. A leading minus
+ * applies to all parts, but only to the first one in `-1 days +23:00:00` and in Python's `-1 day, 23:00:00`.
+ */
 export function parseHours(text: string, minutesFirst: boolean): number {
   if (text.length > MAX_CELL_LENGTH) return NaN;
   const [, minus, period, whole = ''] = /^(-?)(p?)(.*)$/is.exec(text) ?? [];
-  const sign = minus === '' ? 1 : -1;
   const isPeriod = period !== '';
+  const hasOwnSigns = !isPeriod && / [+-]|, *\d+:/.test(whole);
+  const sign = minus === '' || hasOwnSigns ? 1 : -1;
   let hasTime = !isPeriod;
   let hours = 0;
   let parts = 0;
@@ -49,8 +53,12 @@ export function parseHours(text: string, minutesFirst: boolean): number {
       continue;
     }
     if (rest === '') return parts === 0 ? NaN : sign * hours;
+    const own =
+      (isPeriod || (hasOwnSigns && parts > 0)) && /^[+-]/.test(rest) ? rest.charAt(0) : '';
+    const factor = (parts === 0 && hasOwnSigns ? minus : own) === '-' ? -1 : 1;
+    rest = rest.slice(own.length);
     if (/^\d+:/.test(rest))
-      return sign * (hours + parseClockHours(rest, minutesFirst && parts === 0));
+      return sign * (hours + factor * parseClockHours(rest, minutesFirst && parts === 0));
     const [match, number = '', letters = ''] = PART.exec(rest) ?? [];
     if (match === undefined) return NaN;
     const value = Number(number.replace(',', '.'));
@@ -62,7 +70,7 @@ export function parseHours(text: string, minutesFirst: boolean): number {
     const word = isPeriod ? letters.charAt(0) : letters;
     const [unit = NaN] = UNITS.find(([, name]) => name.test(word)) ?? [];
     if (Number.isNaN(unit) || (!hasTime && unit < 1)) return NaN;
-    hours += value * unit;
+    hours += factor * value * unit;
     rest = rest.slice(match.length - letters.length + word.length).replace(/^\./, '');
     parts += 1;
   }

@@ -55,6 +55,14 @@ export const callMethod = (object: Fields, name: string): unknown =>
 
 const convertDate = (date: Date) => (Number.isNaN(date.getTime()) ? null : date);
 
+/** An interval of `pg` as an ISO duration. Each part has its own sign, and a month has 30 days. */
+function formatInterval(interval: Fields): string {
+  const read = (unit: string) => Number(interval[unit] ?? 0);
+  const days = 360 * read('years') + 30 * read('months') + read('days');
+  const seconds = read('seconds') + read('milliseconds') / 1000;
+  return `P${days}DT${read('hours')}H${read('minutes')}M${seconds.toFixed(3)}S`;
+}
+
 /** An instance of a class that stands for one value; undefined if it is a record. */
 function convertInstance(instance: Fields): unknown {
   // An id may consist of digits, so it must not be decoded as a number.
@@ -62,6 +70,7 @@ function convertInstance(instance: Fields): unknown {
   if (id !== undefined) return id;
   const date = callMethod(instance, 'toDate');
   if (isDate(date)) return convertDate(date);
+  if (instance.constructor?.name === 'PostgresInterval') return formatInterval(instance);
   const json = callMethod(instance, 'toJSON');
   if (isObject(json)) return isList(json) ? json : unwrapValue(json);
   if (json !== undefined) return typeof json === 'string' ? decodeNumber(json) : json;

@@ -26,9 +26,9 @@ const completeRow = { ...row, income: 3100 };
  * people write them: dates, durations, units, decimal commas.
  */
 const files = [
-  ['anywhere.js', 40_000, 'neighbours'],
+  ['anywhere.js', 40_200, 'neighbours'],
   ['anywhere-nets.js', 24_800, 'dnn'],
-  ['anywhere-tables.js', 24_000, 'logistic'],
+  ['anywhere-tables.js', 24_200, 'logistic'],
 ] as const;
 
 for (const [name, most, saved] of files) {

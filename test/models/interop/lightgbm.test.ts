@@ -210,6 +210,18 @@ test('lightgbm: category lists are matched to their columns, or rejected if ambi
   );
 });
 
+test('lightgbm: ordered categories may be unused, and are not guessed beside a count', async () => {
+  const texts = [['low', 'mid', 'high', 'never']];
+  const model = await importModel(treeOn({ names: 'grade age', infos: '[0:2] [-5:60]', texts }));
+  assert.not.throws(() => model.predictOne({ grade: 'high', age: 1 }));
+  assert.match(
+    await captureFailure(() =>
+      importModel(treeOn({ names: 'children stars', infos: '[0:3] [0:3]', texts })),
+    ),
+    /ERR_DATA .*column children may be numbers or .*column stars may be numbers or/,
+  );
+});
+
 test('lightgbm: infinite range bounds and thresholds are parsed', () => {
   const model = treeOn({ names: 'a b', infos: '[-inf:inf] 0:1', texts: null });
   const { facts, values } = readLightgbm('model.txt', model.replace('=0 45', '=0 inf'));

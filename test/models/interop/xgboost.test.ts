@@ -255,6 +255,27 @@ test('xgboost: reads the category names that newer versions store', async () => 
   }
 });
 
+test('xgboost: refuses category names that versions 3.1 to 3.3 have cut off', () => {
+  const enc = [
+    { offsets: [0, 4, 10], values: [...new Int8Array(Buffer.from('BernZürich'))].slice(0, 10) },
+  ];
+  const model = JSON.parse(createModelText({ trees: [stump(1, 2)], enc }));
+  const read = (version: number[]) => readXgboost('m.json', JSON.stringify({ ...model, version }));
+  assert.throws(() => read([3, 2, 0]), /3\.2\.0 has cut off the category names of column x/);
+  assert.not.throws(() => read([3, 4, 2]));
+});
+
+test('xgboost: an entry that a sparse row lacks is missing, and a stored 0 is not', async () => {
+  const [file, to] = [join(folder, 'sparse.json'), join(folder, 'sparse')];
+  const tree = { ...stump(1, 2), split_conditions: [0.5, 1, 2], default_left: [0, 0, 0] };
+  writeFileSync(file, createModelText({ trees: [tree] }));
+  await convert(file, to);
+  const model = await load(to);
+  const rows = { columns: 1, rowStart: [0, 0, 1, 2], index: [0, 0], value: [0, 1] };
+  assert.equal(await model.predict(rows), [2, 1, 2]);
+  assert.equal(await model.apply(rows), await model.apply([[NaN], [0], [1]]));
+});
+
 test('xgboost: unsupported files are rejected with a reason', async () => {
   const { learner } = JSON.parse(cases['two']!.model.replaceAll('NaN', '0')) as {
     learner: Record<string, unknown>;

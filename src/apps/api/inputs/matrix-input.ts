@@ -22,6 +22,7 @@ import { keepsRemainders } from '../../../engine/dataset/rows/remainders.ts';
 import {
   checkColumns,
   checkShape,
+  fillWithMissing,
   countMatrixRows,
   countStoredNumbers,
   isFlat,
@@ -65,7 +66,7 @@ export function prepareMatrix(
   checkRowCount(values, rows);
   checkShape(X);
   return {
-    X,
+    X: like && 'absentIsMissing' in like && isSparse(X) ? fillWithMissing(X) : X,
     lists,
     weights: values.weights,
     isMultiTarget: targets !== undefined && lists.length > 0,

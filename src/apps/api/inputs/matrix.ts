@@ -1,6 +1,6 @@
 // The matrices of callers, dense and sparse: their shapes, rows and cells. matrix-copy.ts copies them into a host.
 import { isFloat32Array } from '../../../base/built-ins.ts';
-import { configError } from '../../../base/errors.ts';
+import { configError, SystemError } from '../../../base/errors.ts';
 import { isList } from '../../../data/cells/values.ts';
 import { copyArray } from './caller-arrays.ts';
 import { upTo } from '../../../base/lists.ts';
@@ -106,7 +106,35 @@ export function checkColumns(X: Numbers, columns: number): void {
   );
 }
 
-export function checkFlatLength({ data, shape: [rows, columns] }: FlatMatrix): void {
+/** @throws ERR_CONFIG for a matrix of another package, such as `npyjs` or `ndarray`, that is not stored row after row */
+function checkRowMajor(X: FlatMatrix): void {
+  const [rows, columns] = X.shape;
+  const layout = X as {
+    fortranOrder?: boolean;
+    order?: unknown;
+    stride?: number[];
+    offset?: number;
+  };
+  const [down = columns, across = 1] = layout.stride ?? [];
+  const isColumnMajor = layout.fortranOrder === true || layout.order === 'column-major';
+  const found =
+    (isColumnMajor && rows > 1 && columns > 1 && 'fortranOrder, or column after column') ||
+    (((rows > 1 && down !== columns) || (columns > 1 && across !== 1)) &&
+      `the stride ${down}, ${across}`) ||
+    (Number(layout.offset) > 0 && `the offset ${layout.offset}`);
+  if (found)
+    throw configError(
+      'data must hold the matrix row after row: pass a list of rows, or copy it, as numpy.ascontiguousarray does',
+      found,
+    );
+}
+
+export function checkFlatLength(X: FlatMatrix): void {
+  checkRowMajor(X);
+  const {
+    data,
+    shape: [rows, columns],
+  } = X;
   if (data.length === rows * columns) return;
   throw configError(`data must have ${rows} × ${columns} numbers, its shape`, data.length);
 }
@@ -136,12 +164,37 @@ export function checkShape(X: Numbers): void {
   }
 }
 
+/** Dense rows with NaN for the entries that X lacks, as XGBoost reads them. @throws ERR_LIMIT if they are too large */
+export function fillWithMissing({ columns, rowStart, index, value }: SparseMatrix): FlatMatrix {
+  const rows = rowStart.length - 1;
+  if (rows * columns > 2 ** 29) {
+    const rule = `a model from XGBoost reads sparse rows as dense ones, and ${rows} × ${columns} numbers exceed 2 GiB`;
+    throw new SystemError(
+      'ERR_LIMIT',
+      `${rule}: pass at most ${Math.floor(2 ** 29 / columns)} rows at a time`,
+    );
+  }
+  const data = new Float32Array(rows * columns).fill(NaN);
+  for (let row = 0; row < rows; row++) {
+    for (let at = rowStart[row]!; at < rowStart[row + 1]!; at++) {
+      const column = index[at]!;
+      if (!(Number.isInteger(column) && column >= 0 && column < columns))
+        throw configError(`index[${at}] must be a column from 0 to ${columns - 1}`, column);
+      data[row * columns + column] = value[at]!;
+    }
+  }
+  return { data, shape: [rows, columns] };
+}
+
 /** The count of numbers that X stores. */
 export const countStoredNumbers = (X: Numbers): number =>
   isSparse(X) ? 2 * X.index.length : countMatrixRows(X) * countMatrixColumns(X);
 
 export function copyMatrix(X: Numbers): Numbers {
-  if (isFlat(X)) return { data: copyArray(X.data), shape: [...X.shape] };
+  if (isFlat(X)) {
+    checkRowMajor(X);
+    return { data: copyArray(X.data), shape: [...X.shape] };
+  }
   if (!isSparse(X)) return X.map(copyArray);
   const [rowStart, index, value] = [X.rowStart, X.index, X.value].map(copyArray);
   return { columns: X.columns, rowStart: rowStart!, index: index!, value: value! };

@@ -4,6 +4,7 @@
 //
 //   feature_infos        [20:70]   -1:0:1:2             none
 //   pandas_categorical             [Bern, Oslo, Rome]   [only]
+import { SystemError } from '../../../base/errors.ts';
 
 /** A column's entry in `feature_infos`: its largest category code, its numeric range, or unused. */
 export type ColumnInfo =
@@ -17,8 +18,10 @@ type Texts = readonly string[];
 function canMatch(info: ColumnInfo, count: number): boolean {
   if (info.kind === 'unused') return true;
   if (info.kind === 'category') return info.max < count;
-  // Ordered categories: a list's last category occurs in the data, so the column's maximum must be its code.
-  return info.min >= 0 && Number.isInteger(info.min) && info.max === count - 1;
+  // Ordered categories are their codes. pandas also lists those that do not occur.
+  return (
+    info.min >= 0 && Number.isInteger(info.min) && Number.isInteger(info.max) && info.max < count
+  );
 }
 
 /**
@@ -68,8 +71,9 @@ function listCandidates(infos: readonly ColumnInfo[], lists: readonly Texts[], i
   });
 }
 
-/** Texts of the categories for the columns that a model uses. @throws Error if several lists may belong to a column */
+/** Texts of the categories for the columns that a model uses. @throws ERR_DATA if several lists may belong to a column */
 export function matchCategories(
+  path: string,
   infos: readonly ColumnInfo[],
   lists: readonly (readonly unknown[])[],
   columnName: (column: number) => string,
@@ -79,19 +83,26 @@ export function matchCategories(
   if (options === undefined) {
     throw new Error(`its columns do not have the ${lists.length} lists of pandas_categorical`);
   }
-  const matched = new Map<number, Texts>();
+  const [matched, unclear] = [new Map<number, Texts>(), [] as string[]];
   for (const [column, candidates] of options.entries()) {
-    const { kind } = infos[column]!;
-    if (kind === 'unused') continue;
+    if (infos[column]!.kind === 'unused') continue;
+    // The categories 0, 1, 2 and so on are their own codes.
+    const isPlain = (list: number) =>
+      list < 0 || texts[list]!.every((text, code) => text === `${code}`);
     const different = new Set(
-      candidates.map((list) => (list < 0 ? '' : JSON.stringify(texts[list]))),
+      candidates.map((list) => (isPlain(list) ? '' : JSON.stringify(texts[list]))),
     );
     const [first = -1] = candidates;
     if (different.size === 1 && first >= 0) matched.set(column, texts[first]!);
-    else if (different.size > 1 && kind === 'category') {
+    else if (different.size > 1) {
       const alternatives = [...different].map((list) => list || 'numbers').join(' or ');
-      throw new Error(`the categories of column ${columnName(column)} may be ${alternatives}`);
+      unclear.push(`the categories of column ${columnName(column)} may be ${alternatives}`);
     }
+  }
+  if (unclear.length > 0) {
+    const remedy =
+      'LightGBM does not save which: train it with unordered categories, or with their codes';
+    throw new SystemError('ERR_DATA', `${path}: ${unclear.slice(0, 5).join('; ')}\n${remedy}`);
   }
   return matched;
 }

@@ -74,7 +74,7 @@ function convertModel<Node>(path: string, parsed: ParsedLightgbm<Node>): Importe
   // LightGBM names columns without names Column_0, Column_1, …
   const givenNames = names.every((text, i) => text === `Column_${i}`) ? [] : names;
   const columnName = (column: number) => names[column] ?? String(column);
-  const texts = matchCategories(columns, parsed.texts ?? [], columnName);
+  const texts = matchCategories(path, columns, parsed.texts ?? [], columnName);
   const unused = new Set([...columns.keys()].filter((i) => columns[i]!.kind === 'unused'));
   return {
     facts: {

@@ -125,6 +125,23 @@ function decodeCategories(enc: readonly JsonCategories[]): ReadonlyMap<number, r
   return new Map([...columns.entries()].filter(([, texts]) => texts.length > 0));
 }
 
+/**
+ * XGBoost 3.1 to 3.3 count characters where they should count bytes, and so cut off names with other than ASCII letters.
+ * @throws ERR_DATA for such names
+ */
+function checkCategoryNames(path: string, { learner, version }: JsonModel): void {
+  const { cats } = getBoosterTrees(learner.gradient_booster);
+  const column = (cats?.enc ?? []).findIndex(
+    ({ offsets, values }) => offsets && values.some((byte) => Number(byte) & 128),
+  );
+  if (column < 0 || version?.[0] !== 3 || version[1]! >= 4) return;
+  const rule = `XGBoost ${version.join('.')} has cut off the category names of column ${learner.feature_names?.[column] ?? column}, which are not ASCII`;
+  throw new SystemError(
+    'ERR_DATA',
+    `${path}: ${rule}: train it with XGBoost 3.4 or later, or on the categories' codes`,
+  );
+}
+
 const errorMessage = (cause: unknown) => (isError(cause) ? cause.message : String(cause));
 
 /** The names of the classes, if an export has stored them; otherwise their numbers. */
@@ -199,6 +216,7 @@ export function readXgboost(path: string, text: string): ImportedTrees {
   } catch (cause) {
     return refuse(errorMessage(cause));
   }
+  checkCategoryNames(path, model);
   const texts = decodeCategories(getBoosterTrees(booster).cats?.enc ?? []);
   return {
     facts: {
@@ -208,6 +226,7 @@ export function readXgboost(path: string, text: string): ImportedTrees {
       outputs,
       classes: readClasses(learner, classes),
       trees: trees.length,
+      absentIsMissing: true,
       offset: classes === 0 ? score : 0,
       ...(learner.objective.name.startsWith('rank:') && rankingMetadata),
     },
