@@ -25,16 +25,16 @@ import type { Ownership } from './sparse-owners.ts';
 type Source = Range & { readonly host: number; readonly merges: number };
 
 /** `count` pairs of slot numbers at the address `at`. */
-export type Steps = { readonly at: number; readonly count: number };
+export type StepList = { readonly at: number; readonly count: number };
 
 /** The steps that add up some sources, for the elements of one owner. */
 export type Summation = {
-  readonly merges: Steps;
+  readonly merges: StepList;
   /**
    * Where the sums are. They are paired with outbox slots, or with positions among the owner's elements. Undefined if the
    * owner is one of the sources: the sums then are in its own slots.
    */
-  readonly results: Steps | undefined;
+  readonly results: StepList | undefined;
   /** Replaces `results` if a single source goes to the outbox: `count` adjacent slots on both sides. */
   readonly copy?: Readonly<Record<'source' | 'outbox' | 'count', number>>;
 };

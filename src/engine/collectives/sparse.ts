@@ -12,7 +12,7 @@ import type {
   SparseReduction,
 } from './sparse-operations.ts';
 import { assignOwners, listNodes, renumberIndices } from './sparse-owners.ts';
-import { buildPlans, type SparsePlan, type Steps } from './sparse-plan.ts';
+import { buildPlans, type SparsePlan, type StepList } from './sparse-plan.ts';
 
 /** `isFirst`: of the partitions of its node. `firstOwned`: the position of its owned elements in the local vectors. */
 type Part = SparsePart & { readonly isFirst: boolean; readonly firstOwned: number };
@@ -119,7 +119,7 @@ export function* sparseReduceScatter<Wait>(
   const plan = findPlan(pattern, group)!;
   const offset = vector === 'values' ? pattern.values - pattern.terms : vector * pattern.termStride;
   const [at, bytes, isF32] = [pattern.terms + offset, width * 8, Number(precision === 'f32')];
-  const merge = (steps: Steps) => {
+  const merge = (steps: StepList) => {
     workers.poll();
     kernels.scatter_add(steps.count, width, isF32, 1, steps.at, at, at);
   };
@@ -158,7 +158,7 @@ export function* sparseAllGather<Wait>(
   const { width, parts, values: at } = pattern;
   const plan = findPlan(pattern, group)!;
   const [bytes, isF32] = [width * 8, Number(precision === 'f32')];
-  const spread = (steps: Steps, source = at) => {
+  const spread = (steps: StepList, source = at) => {
     workers.poll();
     kernels.scatter_spread(steps.count, width, isF32, steps.at, source, at);
   };

@@ -1,6 +1,6 @@
 // The jobs whose host processes get wide tiles. V8's flag for them slows down the start of every thread, so only long
 // runs of dense matrix products gain. Small jobs start no process at all (small.ts).
-import { traits } from '../../models/traits/by-model.ts';
+import { isInFamily } from '../../models/traits/families.ts';
 import type { Work } from './small.ts';
 
 /** A job that trains `model`. The flag would apply to its custom kernels too, which have to opt in. */
@@ -8,4 +8,4 @@ export const gainsFromWideTiles = ({
   model = '',
   options = {},
 }: Pick<Work, 'model' | 'options'>): boolean =>
-  traits[model]?.isDense === true && !options['kernels'];
+  isInFamily({ model }, 'network') && !options['kernels'];

@@ -9,12 +9,11 @@ import { createRatingPredictor, type UserItemPair } from '../factors/mf/one-row.
 import { createPcaProjector, createDmlProjector } from '../factors/one-row.ts';
 import { createAnomalyScorer } from '../isolation/one-row.ts';
 import { createBayesScorer } from '../bayes/one-row.ts';
-import { createDbscanPredictor } from '../dbscan/one-row.ts';
-import { createHdbscanPredictor } from '../hdbscan/one-row.ts';
 import type { MixtureFacts } from '../mixture/components.ts';
 import { createMixtureScorer } from '../mixture/one-row.ts';
-import { createIndexFinder, createNeighboursPredictor } from '../neighbours/one-row.ts';
+import { createIndexFinder } from '../neighbours/one-row.ts';
 import { createUmapProjector } from '../umap/one-row.ts';
+import { createPointModels } from './point-models.ts';
 import { throwNoClasses, type ModelOpeners, type RowModel, type SavedModel } from './row-model.ts';
 import { createEncoder, vectorModelOpener, scoreModelOpener } from './samples.ts';
 import { tableModels } from './table-models.ts';
@@ -63,7 +62,7 @@ function openMixtureModel(saved: SavedModel): RowModel {
 
 export const shallowModels: ModelOpeners = {
   ...tableModels,
-  neighbours: scoreModelOpener(createNeighboursPredictor),
+  ...createPointModels(undefined),
   fm: openFmModel,
   kmeans: scoreModelOpener(createClusterPredictor),
   'isolation-forest': vectorModelOpener(createAnomalyScorer, { allowsNaN: true }),
@@ -74,8 +73,6 @@ export const shallowModels: ModelOpeners = {
     return (row) => score(row);
   }),
   'gaussian-mixture': openMixtureModel,
-  dbscan: scoreModelOpener(createDbscanPredictor),
-  hdbscan: scoreModelOpener(createHdbscanPredictor),
   'neighbour-search': vectorModelOpener(createIndexFinder),
   umap: vectorModelOpener(createUmapProjector),
   dml: vectorModelOpener(createDmlProjector),

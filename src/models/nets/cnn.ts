@@ -91,13 +91,7 @@ function resolveCnn(session: Session, request: Request, resolver: Resolver<Chose
 export const cnn = defineModel<'samples', typeof cnnOptions, NetFacts>({
   name: 'cnn',
   summary: 'convolutional neural network for images',
-  traits: {
-    family: 'network',
-    stepUnit: 'epoch',
-    duration: 'long',
-    isDense: true,
-    reusesParameters: true,
-  },
+  traits: { family: 'network', stepUnit: 'epoch', duration: 'long', reusesParameters: true },
   classPrefix: 'CNN',
   nextSteps: [['predict', 'FOLDER', 'classify new images']],
   noWeights: msg`images have no weight column; --class-weight balanced weights all classes equally`,

@@ -91,13 +91,7 @@ function resolveDnn(
 export const dnn = defineModel<'samples', typeof dnnOptions, NetFacts>({
   name: 'dnn',
   summary: 'multilayer perceptron or autoencoder',
-  traits: {
-    family: 'network',
-    stepUnit: 'epoch',
-    duration: 'long',
-    isDense: true,
-    isBlackBox: true,
-  },
+  traits: { family: 'network', stepUnit: 'epoch', duration: 'long', isBlackBox: true },
   otherNames: ['mlp'],
   classPrefix: 'MLP',
   formula,

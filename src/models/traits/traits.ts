@@ -24,8 +24,6 @@ export type Traits = {
   readonly stepUnit?: 'round' | 'tree' | 'epoch';
   /** `short`: it needs few passes over the rows. `long`: it may compute for minutes on a small file. */
   readonly duration?: 'short' | 'long';
-  /** Its training consists of dense matrix products, which gain from wide tiles. */
-  readonly isDense?: true;
   /** The saved model contains rows of its training data. */
   readonly containsRows?: true;
   /** It has no loss to report. Its objective is 0 in results, and is not shown to people. */

@@ -25,6 +25,8 @@ import { splitSignal, type AbortOptions } from '../options/abort-options.ts';
 import { pickMetadata } from '../inputs/row-metadata.ts';
 import type { MetadataOptions } from '../inputs/row-values.ts';
 import type { LooseModel } from '../../../models/core/model.ts';
+import { applyWording } from '../../../base/errors.ts';
+import { libraryWording } from '../options/option-names.ts';
 
 /** The members that all estimators have. */
 export interface BaseEstimator<Params> {
@@ -141,7 +143,7 @@ function createMethods(options: object, { bind, check, register }: MethodContext
       try {
         return register(await fit(...data));
       } catch (error) {
-        throw addCallerFrames(error, callSite);
+        throw addCallerFrames(applyWording(error, libraryWording), callSite);
       }
     };
     return [name, method] as const;

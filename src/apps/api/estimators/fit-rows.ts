@@ -43,9 +43,7 @@ import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
 import { muteSession } from '../../../models/core/holdout/fold-model.ts';
 import { inheritOptions } from '../options/inherit.ts';
 import { explainInheritedOptions } from '../../../jobs/resolve/warm-start.ts';
-import { applyWording } from '../../../base/errors.ts';
 import { isPromise } from '../../../base/built-ins.ts';
-import { libraryWording } from '../options/option-names.ts';
 import { omitUndefined } from '../../../base/optional-fields.ts';
 import { applyReplay, type ResolvedParams } from '../options/replay.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -95,13 +93,8 @@ function keepSavedVariant(
 ) {
   const saved = replayed ?? learner.variants?.find(({ name }) => findWarmStart(params, name));
   if (saved === undefined) return learner;
-  try {
-    return (learner.selectVariant?.(saved.name, listGivenNames(learner, params)) ?? saved) as
-      | Learner
-      | Chooser;
-  } catch (thrown) {
-    throw applyWording(thrown, libraryWording);
-  }
+  const variant = learner.selectVariant?.(saved.name, listGivenNames(learner, params)) ?? saved;
+  return variant as Learner | Chooser;
 }
 
 /** The variant of a class's model that suits the rows, with its options. */
@@ -375,8 +368,7 @@ export async function fitRows(
 
   const exits = new ExitStack();
   exits.defer((failure) => {
-    if (failure)
-      throw applyWording(explainInheritedOptions(failure.thrown, fit.inherited), libraryWording);
+    if (failure) throw explainInheritedOptions(failure.thrown, fit.inherited);
   });
   try {
     const call = createFitCall(fit, options);

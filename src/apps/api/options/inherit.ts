@@ -1,16 +1,13 @@
 // The option `warmStart` of an estimator: takes the saved model's options in place of its defaults.
-import { applyWording } from '../../../base/errors.ts';
 import type { LooseModel } from '../../../models/core/model.ts';
 import {
   camelCase,
   listDefaults,
   toModelOptions,
-  type ModelOptions,
   type OptionTable,
 } from '../../../models/core/options/options.ts';
 import { listInheritedOptions } from '../../../models/core/warm-start/saved-options.ts';
 import { findWarmStart } from '../fitted/fitted.ts';
-import { libraryWording } from './option-names.ts';
 import type { ResolvedParams } from './replay.ts';
 import type { GivenParams } from './saved-params.ts';
 import { addSources } from '../../../models/core/settings/sources.ts';
@@ -46,12 +43,7 @@ export function inheritOptions<Params extends ResolvedParams>(
   const stored = { ...saved.options, ...(saved.objective && { loss: saved.objective }) };
   const from = { options: convertSaved?.(stored) ?? stored, settings: saved.summary.settings };
   const options = { ...listDefaults(model.options), ...toModelOptions(model.table, params) };
-  let inherited: ModelOptions;
-  try {
-    inherited = listInheritedOptions(model, from, { options, sources });
-  } catch (thrown) {
-    throw applyWording(thrown, libraryWording);
-  }
+  const inherited = listInheritedOptions(model, from, { options, sources });
   const values = Object.entries(inherited).map(
     ([name, value]) => [camelCase(name), value] as const,
   );

@@ -1,5 +1,5 @@
 // The option `settings` of an estimator: takes the settings of a fitted model in place of its defaults.
-import { applyWording, throwConfigError } from '../../../base/errors.ts';
+import { throwConfigError } from '../../../base/errors.ts';
 import { inputSettings } from '../../../jobs/resolve/collect-settings.ts';
 import {
   checkReplayedModel,
@@ -8,14 +8,13 @@ import {
   incompleteReplayWarning,
   listSettingValues,
   selectReplayed,
-  type ReplaySource,
 } from '../../../jobs/resolve/replay.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
 import type { LooseModel } from '../../../models/core/model.ts';
 import type { ModelOptions } from '../../../models/core/options/options.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { findFitted } from '../fitted/fitted.ts';
-import { formatForLibrary, libraryWording } from './option-names.ts';
+import { formatForLibrary } from './option-names.ts';
 import { warnOnce } from './resolve-options.ts';
 import type { Labelling } from '../../../engine/dataset/dataset.ts';
 import { addSources, type OptionSources } from '../../../models/core/settings/sources.ts';
@@ -49,16 +48,11 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
   // Classes of one model, such as Ridge and LinearRegression, differ in options that they do not take.
   const { className } = params as { readonly className?: string };
   const { estimator = className } = fitted.training as { readonly estimator?: string };
-  let source: ReplaySource;
-  try {
-    source = createReplaySource(fitted, settings);
-    checkReplayIsSingle(params);
-    if (className && ![className, estimator].some((name) => /^Auto[CR]/.test(name!)))
-      checkReplayedModel(className, estimator!);
-    checkReplayedModel(model.name, source.model);
-  } catch (thrown) {
-    throw applyWording(thrown, libraryWording);
-  }
+  const source = createReplaySource(fitted, settings);
+  checkReplayIsSingle(params);
+  if (className && ![className, estimator].some((name) => /^Auto[CR]/.test(name!)))
+    checkReplayedModel(className, estimator!);
+  checkReplayedModel(model.name, source.model);
   if (settings === undefined)
     warnOnce(formatForLibrary(incompleteReplayWarning), 'INCOMPLETE_SETTINGS');
   const replayed = selectReplayed(model, source.settings, sources);

@@ -123,14 +123,15 @@ async function reduceSums({ world }: Session, rows: number, local: Sums): Promis
   return counted[0]!;
 }
 
-/** Statistics of the rows of all hosts, the same on each host; undefined for data with too many columns. */
+/** Statistics of the rows of all hosts, the same on each host. */
 async function computeFeatureStats(
   session: Session,
   data: Samples,
   classes: readonly string[],
-): Promise<FeatureStats | undefined> {
-  if (data.columns > columnsMax) return undefined;
-  const { rows, sums } = await runCooperatively(sumSample(session.host, data, classes), undefined);
+  step?: number,
+) {
+  const summing = sumSample(session.host, data, classes, step);
+  const { rows, sums } = await runCooperatively(summing, undefined);
   return summarizeSums(data, await reduceSums(session, rows, sums), sums);
 }
 
@@ -139,7 +140,8 @@ export const withFeatureStats = (model: Definition): Definition => ({
   ...model,
   async train(session, request) {
     const { data } = request;
-    const seen = await computeFeatureStats(session, data, model.perColumn ? data.classes : []);
+    const classes = model.perColumn ? data.classes : [];
+    const seen = data.columns <= columnsMax && (await computeFeatureStats(session, data, classes));
     const fitResult = await model.train(session, request);
     return { ...fitResult, facts: { ...fitResult.facts, ...(seen && { seen }) } };
   },
@@ -161,11 +163,7 @@ export const withFeatureRanges = (model: Definition): Definition => ({
     const fitResult = await model.train(session, request);
     if (fitResult.facts.seen !== undefined || !needsRanges(data)) return fitResult;
     const step = samplingStep(data.storage === 'csr' ? data.nonzeros : data.rows * data.columns);
-    const { rows, sums } = await runCooperatively(
-      sumSample(session.host, data, [], step),
-      undefined,
-    );
-    const stats = summarizeSums(data, await reduceSums(session, rows, sums), sums);
+    const stats = await computeFeatureStats(session, data, [], step);
     const ranges = stats && { ranges: { least: stats.least, most: stats.most } };
     return { ...fitResult, facts: { ...fitResult.facts, ...ranges } };
   },
