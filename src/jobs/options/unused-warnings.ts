@@ -1,6 +1,7 @@
 // Warns users about options that they gave but that have no effect.
 import { dedupeMessages, formatMessage, msg, type Message } from '../../base/message.ts';
-import type { Dataset } from '../../engine/dataset/dataset.ts';
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import type { LooseModel } from '../../models/core/model.ts';
 import type { ModelOptions } from '../../models/core/options/options.ts';
 import { formatFlagList, lockStepReason, type Unused } from '../../models/core/options/unused.ts';
 import {
@@ -12,6 +13,7 @@ import {
   wordOptions,
 } from './input-options.ts';
 import { flattenTable, type Options } from './option.ts';
+import { listWrittenFlags, type OptionSources } from '../../models/core/settings/sources.ts';
 
 const listFlags = (table: Options) => flattenTable(table).map(({ name }) => name);
 
@@ -42,20 +44,11 @@ function unusedForOtherData(input: Dataset['kind']): Unused<string> {
   return Object.fromEntries(names.map((name) => [name, why]));
 }
 
-type UnusedCheck<Data> = {
-  readonly data: Data;
-  /** Names of given options on the command line. */
-  readonly flags: readonly string[];
+type UnusedCheck = {
+  readonly data: Samples;
+  readonly sources: OptionSources;
   readonly options: ModelOptions;
   readonly consistency: string;
-};
-
-type Model<Data> = {
-  readonly name: string;
-  readonly input: Dataset['kind'];
-  /** The model reads its files itself. */
-  readonly readsFiles?: boolean;
-  unused?(options: ModelOptions, data: Data): Unused<string>;
 };
 
 /** A line for each reason, with the options that it applies to. */
@@ -71,7 +64,7 @@ function formatWarnings(
 
 /** Warnings about reading options that have no effect with a saved model. `flags`: names of the given options. */
 export function listUnusedForSavedModel(
-  { name, input }: Pick<Model<never>, 'name' | 'input'>,
+  { name, input }: Pick<LooseModel, 'name' | 'input'>,
   flags: readonly string[],
 ) {
   const why = 'because that was fixed during training';
@@ -87,15 +80,15 @@ export function listUnusedForSavedModel(
 }
 
 /** Warnings about options that have no effect in a training. */
-export function listUnusedWarnings<Data extends Dataset>(
-  model: Model<Data>,
-  { data, flags, options, consistency }: UnusedCheck<Data>,
+export function listUnusedWarnings(
+  model: LooseModel,
+  { data, sources, options, consistency }: UnusedCheck,
 ): Message[] {
   const unused: Unused<string> = {
     ...(model.readsFiles !== true && unusedForOtherData(model.input)),
     ...model.unused?.(options, data),
   };
-  const ignored = flags.flatMap((name) => {
+  const ignored = listWrittenFlags(sources).flatMap((name) => {
     const why = unused[name];
     // Skip the lock-step warning with --consistency bsp: the user has asked for lock-step.
     return !why || (why === lockStepReason && consistency === 'bsp') ? [] : [[name, why] as const];

@@ -18,7 +18,6 @@ import { describeWinner } from './collect-settings.ts';
 import { listReplayWarnings, type ReplaySource } from './replay.ts';
 import { keepSavedOptions } from './warm-start.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
-import { listWrittenFlags } from '../../models/core/settings/sources.ts';
 
 export type ResolveContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'> & {
   readonly model: Trainable | Chooser;
@@ -48,25 +47,13 @@ export type ResolvedTraining<Read> = TrainingSetup<Read> & {
 };
 
 async function warnOfInput<Read extends WithData>(
-  {
-    session,
-    model,
-    sources,
-    request,
-    template,
-    warnOfUnused,
-    hasValidationRows,
-  }: ResolveContext<Read>,
+  context: ResolveContext<Read>,
   { options: own, read }: TrainingSetup<Read>,
 ): Promise<void> {
-  const options = hasValidationRows ? { ...own, validation: 'rows' } : own;
+  const { session, model, sources, request, template, warnOfUnused } = context;
+  const options = context.hasValidationRows ? { ...own, validation: 'rows' } : own;
   // TypeScript cannot know that the data has the kind that the model reads.
-  const usage = {
-    flags: listWrittenFlags(sources),
-    options,
-    data: read.data as Samples,
-    ...request.policy,
-  };
+  const usage = { sources, options, data: read.data as Samples, ...request.policy };
   listUnusedWarnings(model, usage).forEach((text) => warnOfUnused(text));
   if (template) listReplayWarnings(template, read.data).forEach((text) => session.warn(text));
   if (session.world.size > 1) return;

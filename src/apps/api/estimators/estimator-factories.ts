@@ -13,12 +13,13 @@ import { captureInput } from '../inputs/capture-input.ts';
 import { addMembers } from '../fitted/fitted-model.ts';
 import { addBatch, type Batches } from './partial-fit.ts';
 import { fitRows, type ClassFitOptions, type Learner } from './fit-rows.ts';
-import { fitOutputs, fitTargets, type TargetLists } from './fit-targets.ts';
+import { checkTargets, describeOutputs, type TargetLists } from './fit-targets.ts';
 import type { Fitted } from '../fitted/fitted.ts';
 import type { InputData } from '../inputs/input-data.ts';
 import { RegressionModel } from '../fitted/regression-model.ts';
 import { checkTarget, type AnyData } from '../inputs/rows.ts';
-import type { TargetModel } from '../fitted/targets-model.ts';
+import { MultiOutputModel } from '../fitted/multi-output-model.ts';
+import { TargetsModel, type TargetModel } from '../fitted/targets-model.ts';
 import { thresholdOptionKeys } from '../options/threshold.ts';
 import {
   describeEvalSets,
@@ -42,13 +43,8 @@ type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Mode
 function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonly fit: unknown }>(
   model: Learner | Chooser,
   labels: 'class' | 'number',
-  {
-    create,
-    spec,
-  }: {
-    readonly create: (fitted: Fitted, options: FitOptions) => TargetModel;
-    readonly spec: ClassSpec;
-  },
+  spec: ClassSpec,
+  create: (fitted: Fitted, options: FitOptions) => TargetModel,
 ) {
   const createMembers = (options: FitOptions, check: CallCheck, batches: Batches) => {
     const open = (fitted: Fitted) => create(fitted, options);
@@ -72,23 +68,25 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
         check(given, fitCallKeys);
         const call = resolveFitOptions(given);
         if (isLabelMatrix(y))
-          return fitOutputs(model, { X, y, roles: call }, { options, labels, open });
+          return new MultiOutputModel(
+            await fitRows(model, options, describeOutputs(X, y, call), labels),
+            open,
+          );
         const validation = readValidationRows(call, y);
         const evalSets = describeEvalSets(given?.evalSet, { X, y });
         const fitted = await fitRows(model, options, { X, y, validation, roles: call }, labels);
         return open(evalSets ? { ...fitted, evalSets } : fitted);
       },
-      fitTargets(
+      async fitTargets(
         X: InputData['X'],
         targets: readonly string[] | TargetLists,
         call?: WeightOptions,
       ) {
         check(call, { sampleWeight: true });
-        return fitTargets(
-          model,
-          { X, targets, roles: resolveMetadata(call) },
-          { options, labels, open },
-        );
+        const roles = resolveMetadata(call);
+        checkTargets(X, targets);
+        const fitted = await fitRows(model, options, { X, targets, roles }, labels);
+        return new TargetsModel(fitted, open, options);
       },
     };
   };
@@ -113,10 +111,9 @@ export const defineClassifier = <
   /** What its models have beyond `ClassificationModel`. */
   members: object = {},
 ): new (options?: Instance['params']) => Instance =>
-  defineSupervised<Instance>(model, 'class', {
-    create: (fitted, options) => addMembers(new ClassificationModel(fitted, options), members),
-    spec,
-  });
+  defineSupervised<Instance>(model, 'class', spec, (fitted, options) =>
+    addMembers(new ClassificationModel(fitted, options), members),
+  );
 
 /** Makes the class of a regressor. */
 export const defineRegressor = <
@@ -128,10 +125,12 @@ export const defineRegressor = <
   /** What its models have beyond `RegressionModel`. */
   members: object = {},
 ): new (options?: Instance['params']) => Instance =>
-  defineSupervised<Instance>(model, 'number', {
-    create: (fitted, options) => addMembers(new RegressionModel(fitted, options), members),
-    spec: { task: 'task' in model.table ? 'regression' : undefined, ...spec },
-  });
+  defineSupervised<Instance>(
+    model,
+    'number',
+    { task: 'task' in model.table ? 'regression' : undefined, ...spec },
+    (fitted, options) => addMembers(new RegressionModel(fitted, options), members),
+  );
 
 /** Makes the class of a model that learns without labels. */
 export const defineUnsupervised = <Instance extends UnsupervisedEstimator<FitOptions, object>>(

@@ -1,15 +1,11 @@
-// Fits a model to several targets at once. Targets are column names if rows are objects, or lists if rows are numbers.
+// The arguments of a fit to several targets. Targets are column names if rows are objects, or lists if rows are numbers.
 import { configError } from '../../../base/errors.ts';
-import type { Chooser } from '../../../models/auto/model.ts';
-import type { FitOptions } from './estimator.ts';
-import { fitRows, type Learner } from './fit-rows.ts';
-import type { Fitted } from '../fitted/fitted.ts';
 import type { InputData } from '../inputs/input-data.ts';
 import type { LabelList, LabelMatrix } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import { isMatrix, type AnyRow, type ColumnOf, type Table } from '../inputs/rows.ts';
-import { TargetsModel, type TargetModel } from '../fitted/targets-model.ts';
-import { MultiOutputModel, splitOutputs } from '../fitted/multi-output-model.ts';
+import type { TargetsModel, TargetModel } from '../fitted/targets-model.ts';
+import { splitOutputs } from '../fitted/multi-output-model.ts';
 import type { FitCallOptions } from './validation-rows.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 import type { FittedOn } from '../fitted/row-types.ts';
@@ -38,7 +34,7 @@ export type FitTargets<Model extends TargetModel> = {
 };
 
 /** @throws ERR_CONFIG if `targets` has the wrong form for `X` */
-function checkTargets(X: InputData['X'], targets: readonly string[] | TargetLists): void {
+export function checkTargets(X: InputData['X'], targets: readonly string[] | TargetLists): void {
   const isNamed = Array.isArray(targets);
   const names = isNamed ? (targets as readonly string[]) : Object.keys(targets);
   if (names.length < 2) {
@@ -52,43 +48,8 @@ function checkTargets(X: InputData['X'], targets: readonly string[] | TargetList
   }
 }
 
-/** `open`: makes the fitted model of one target. */
-export async function fitTargets<Model extends TargetModel>(
-  model: Learner | Chooser,
-  {
-    X,
-    targets,
-    roles,
-  }: {
-    readonly roles: WeightOptions;
-    readonly X: InputData['X'];
-    readonly targets: readonly string[] | TargetLists;
-  },
-  {
-    options,
-    labels,
-    open,
-  }: {
-    readonly options: FitOptions;
-    readonly labels: 'class' | 'number';
-    readonly open: (fitted: Fitted) => Model;
-  },
-): Promise<TargetsModel<string, Model>> {
-  checkTargets(X, targets);
-  const fitted = await fitRows(model, options, { X, targets, roles }, labels);
-  return new TargetsModel(fitted, open, options);
-}
-
-/** Like `fitTargets`, for a list of labels or numbers for each row. */
-export async function fitOutputs(
-  model: Learner | Chooser,
-  {
-    X,
-    y,
-    roles,
-  }: { readonly X: InputData['X']; readonly y: LabelMatrix; readonly roles: FitCallOptions },
-  { options, labels, open }: Parameters<typeof fitTargets>[2],
-): Promise<MultiOutputModel<unknown>> {
+/** The input of a fit that has a list of labels or numbers for each row. @throws ERR_CONFIG */
+export function describeOutputs(X: InputData['X'], y: LabelMatrix, roles: FitCallOptions) {
   if (roles.validation !== undefined)
     throw configError('a validation set needs one target: fit each target alone', 'several');
   const targets = splitOutputs(y);
@@ -98,6 +59,5 @@ export async function fitOutputs(
       "a two-dimensional y needs a matrix X: use fitTargets(rows, ['price', 'rent'])",
       'a table',
     );
-  const input = second ? { X, targets, roles } : { X, y: first, roles };
-  return new MultiOutputModel(await fitRows(model, options, input, labels), open);
+  return second ? { X, targets, roles } : { X, y: first, roles };
 }
