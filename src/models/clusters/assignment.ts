@@ -9,7 +9,7 @@ import { unpackBytes } from '../core/parallel/rows.ts';
 import { callKernel, f32, f64, i32, u8, viewRecord } from '../core/solver/buffers.ts';
 import type { RowMasses } from '../core/solver/draw-rows.ts';
 import { selectBatch, type Batch } from '../core/solver/partition.ts';
-import { defineState, Solver, type Steps } from '../core/solver/solver.ts';
+import { defineState, Solver, type TaskSteps } from '../core/solver/solver.ts';
 import { sumCluster } from './sparse-sums.ts';
 import {
   assignWorkBytes,
@@ -220,7 +220,7 @@ export function* assignRows(
   ctx: Driver,
   centres: Float32Array,
   args: AssignArgs,
-): Steps<RowMasses> {
+): TaskSteps<RowMasses> {
   packCentres(ctx, centres, args);
   const { data, shape, options, hosts } = ctx;
   const sumsByCluster =

@@ -8,7 +8,7 @@ import { weightsAddress } from '../../engine/dataset/rows/row-index.ts';
 import { walkPasses } from '../../engine/program/passes.ts';
 import { callKernel } from '../core/solver/buffers.ts';
 import type { RowMasses } from '../core/solver/draw-rows.ts';
-import type { Steps, TaskCall } from '../core/solver/solver.ts';
+import type { TaskSteps, TaskCall } from '../core/solver/solver.ts';
 import { axpy, clear, copy } from '../core/solver/vectors.ts';
 import { assignRows, solver, type Driver, type LloydOptions } from './assignment.ts';
 import { drawSeeds, reseed } from './seeds.ts';
@@ -46,12 +46,12 @@ const computeNorms = solver.task(
  * Prepares the rows for a new run, and returns their weights. `shuffles`: also shuffles them, because each mini-batch
  * of sorted rows would contain only a few clusters.
  */
-function* resetRows(ctx: Driver, shuffles: boolean): Steps<RowMasses> {
+function* resetRows(ctx: Driver, shuffles: boolean): TaskSteps<RowMasses> {
   const partitions = yield* computeNorms.byPartition(ctx, shuffles);
   return { total: ctx.buffers.sums[0]!, partitions };
 }
 
-function* beginRun(ctx: Driver, weights: RowMasses, random: PrngState): Steps<RunState> {
+function* beginRun(ctx: Driver, weights: RowMasses, random: PrngState): TaskSteps<RunState> {
   const { centres, counted } = ctx.buffers;
   const initialCentres = ctx.options.addresses.centres;
   const prng = resumePrng(random);
@@ -79,7 +79,7 @@ const moveCentres = (ctx: Driver) =>
   copy(ctx, ctx.buffers.next.subarray(0, -1), ctx.buffers.centres);
 
 /** Returns the inertia. The new centres go to `next`; with mini-batches they are applied after each batch. */
-function* runPass(ctx: Driver, parts: number, moved: number): Steps<number> {
+function* runPass(ctx: Driver, parts: number, moved: number): TaskSteps<number> {
   const { centres, sums, counted } = ctx.buffers;
   let inertia = 0;
   for (let part = 0; part < parts; part++) {
@@ -104,7 +104,7 @@ function saveBest(ctx: Driver): readonly number[] {
 }
 
 /** Returns true if it has moved an empty cluster. It gives up if that has not helped, as with too few distinct rows. */
-function* moveEmptyClusters(ctx: Driver, state: RunState, sums: Float64Array): Steps<boolean> {
+function* moveEmptyClusters(ctx: Driver, state: RunState, sums: Float64Array): TaskSteps<boolean> {
   const { inertia, reseededAt = Infinity } = state;
   if (ctx.options.keepsEmpty || inertia === 0 || inertia >= reseededAt) return false;
   const empty = findIndices(listSizes(ctx, sums), (size) => size === 0);

@@ -11,7 +11,7 @@ import {
   type Draws,
   type RowMasses,
 } from '../core/solver/draw-rows.ts';
-import { defineState, type Steps } from '../core/solver/solver.ts';
+import { defineState, type TaskSteps } from '../core/solver/solver.ts';
 import { copy } from '../core/solver/vectors.ts';
 import { assignRows, seedingRounds, solver, type Driver } from './assignment.ts';
 import { pairArrayBytes } from '../../engine/memory/bindings/data.ts';
@@ -92,7 +92,7 @@ function createMeasure(ctx: Driver, storage: 'f32' | 'csr') {
 }
 
 /** Draws rows in rounds, each by the distances after the previous round (k-means‖). */
-function* drawInRounds(ctx: Driver, weights: RowMasses): Steps<void> {
+function* drawInRounds(ctx: Driver, weights: RowMasses): TaskSteps<void> {
   const count = ctx.shape.drawn / seedingRounds;
   for (let first = 0, masses = weights; first < ctx.shape.drawn; first += count) {
     yield* drawCandidates(ctx, pickDraws(ctx.prng, masses, { first, count }));
@@ -107,7 +107,7 @@ const findMinimum = (values: Float64Array) => values.reduce((a, b) => Math.min(a
  * by the distances of the last pass. Each is accepted with the probability new distance / old distance (rejection
  * sampling), where the new distance also counts the rows that this round has accepted.
  */
-function* drawSequentially(ctx: Driver, weights: RowMasses, prng: Prng): Steps<void> {
+function* drawSequentially(ctx: Driver, weights: RowMasses, prng: Prng): TaskSteps<void> {
   const { nClusters, drawn } = ctx.shape;
   const measure = createMeasure(ctx, 'f32');
   let masses = weights;
@@ -137,7 +137,7 @@ const sumDistances = solver.task('distances', {}, ({ arena, data, buffers }, { f
 });
 
 /** Moves the centres `empty` in `next` to rows that are far from their own centres, as many as there is room for. */
-export function* reseed(ctx: Driver, empty: readonly number[], prng: Prng): Steps<void> {
+export function* reseed(ctx: Driver, empty: readonly number[], prng: Prng): TaskSteps<void> {
   const partitions = yield* sumDistances.byPartition(ctx);
   const masses = { total: sumBy(partitions, ({ mass }) => mass), partitions };
   const moved = empty.slice(0, ctx.shape.drawn);
@@ -148,7 +148,7 @@ export function* reseed(ctx: Driver, empty: readonly number[], prng: Prng): Step
 }
 
 /** Takes the first distinct rows of twice as many draws. If they do not suffice, a centre is repeated, and reseeded later. */
-function* drawRandomSeeds(ctx: Driver, weights: RowMasses, prng: Prng): Steps<void> {
+function* drawRandomSeeds(ctx: Driver, weights: RowMasses, prng: Prng): TaskSteps<void> {
   const { columns, nClusters, drawn } = ctx.shape;
   yield* drawCandidates(ctx, pickDraws(prng, weights, { first: 0, count: drawn }));
   const measure = createMeasure(ctx, 'f32');
@@ -160,7 +160,7 @@ function* drawRandomSeeds(ctx: Driver, weights: RowMasses, prng: Prng): Steps<vo
 }
 
 /** `weights`: the sums of the rows' sample weights. */
-export function* drawSeeds(ctx: Driver, weights: RowMasses, prng: Prng): Steps<void> {
+export function* drawSeeds(ctx: Driver, weights: RowMasses, prng: Prng): TaskSteps<void> {
   if (ctx.options.init === 'random') return yield* drawRandomSeeds(ctx, weights, prng);
   const { columns, nClusters, drawn } = ctx.shape;
   if (ctx.options.init === 'k-means++') yield* drawSequentially(ctx, weights, prng);

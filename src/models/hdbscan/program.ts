@@ -14,7 +14,7 @@ import { spanCellBytes } from '../../engine/memory/bindings/models/span-tree.ts'
 import { viewStruct } from '../../engine/memory/struct.ts';
 import { f32, f64, i32, toAddresses, u8 } from '../core/solver/buffers.ts';
 import type { Chunk } from '../core/solver/partition.ts';
-import { defineState, Solver, type SolverSetup, type Steps } from '../core/solver/solver.ts';
+import { defineState, Solver, type SolverSetup, type TaskSteps } from '../core/solver/solver.ts';
 import type { NeighbourLists } from '../neighbours/graph.ts';
 import { metricCodes } from '../neighbours/metric.ts';
 import {
@@ -138,7 +138,7 @@ const scanPoints = solver.parallelFor('scan', (ctx, items) => {
 });
 
 /** Searches the shortest edges of the first `count` open rows, and offers them. */
-function* searchRows(ctx: Driver, count: number): Steps<void> {
+function* searchRows(ctx: Driver, count: number): TaskSteps<void> {
   const { forest, open } = toAddresses(ctx.buffers);
   yield* (ctx.shape.leaves > 0 ? searchTree : scanPoints)(ctx, count);
   ctx.kernels.span_offer_links(forest, count, open);
@@ -154,7 +154,7 @@ function listTargets({ buffers: { open, targets, components } }: Driver, count: 
   return rows.length;
 }
 
-function* searchShorterEdges(ctx: Driver, isExact: boolean): Steps<void> {
+function* searchShorterEdges(ctx: Driver, isExact: boolean): TaskSteps<void> {
   const { kernels, shape } = ctx;
   const { forest, open, tree, cells } = toAddresses(ctx.buffers);
   let count = kernels.span_list_open(forest, 1, open);
@@ -165,7 +165,7 @@ function* searchShorterEdges(ctx: Driver, isExact: boolean): Steps<void> {
   else while ((count = listTargets(ctx, count)) > 0) yield* searchRows(ctx, count);
 }
 
-function* startForest(ctx: Driver): Steps<void> {
+function* startForest(ctx: Driver): TaskSteps<void> {
   const { arena, kernels, options, shape } = ctx;
   const { forest, tree, cells, ...at } = toAddresses(ctx.buffers);
   const { cores, components, bounds, targets, areOuter, keys, pairs, counts } = at;
@@ -179,7 +179,7 @@ function* startForest(ctx: Driver): Steps<void> {
 }
 
 /** Returns false if a component has no edge, because its distances from all others overflow. */
-function* growTree(ctx: Driver): Steps<boolean> {
+function* growTree(ctx: Driver): TaskSteps<boolean> {
   const { rows, leaves } = ctx.shape;
   // The k-d tree makes all searches cheap.
   const isExact = ctx.options.isExact || leaves > 0;

@@ -6,7 +6,7 @@ import type { Session } from '../core/model.ts';
 import { rangeItems } from '../core/parallel/phases.ts';
 import { isLeader } from '../core/parallel/stages.ts';
 import { callKernel, viewRecord } from '../core/solver/buffers.ts';
-import type { Steps } from '../core/solver/solver.ts';
+import type { TaskSteps } from '../core/solver/solver.ts';
 import { run } from '../core/train/run.ts';
 import { treeTensors } from '../trees/stored.ts';
 import { gatherRows } from './gather.ts';
@@ -92,7 +92,7 @@ const fits = (used: Capacity, capacity: Capacity) =>
   used.nodes <= capacity.nodes && used.words <= capacity.words;
 
 /** Ends early if the trees do not fit. */
-function* growForest(ctx: typeof solver.Driver): Steps<void> {
+function* growForest(ctx: typeof solver.Driver): TaskSteps<void> {
   const { sizes, starts } = ctx.buffers;
   const { capacity, trees } = ctx.shape;
   const added = countNewTrees(ctx.shape);

@@ -4,7 +4,7 @@ import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { f32, f64 } from '../core/solver/buffers.ts';
-import { Solver, type SolverSetup, type Steps } from '../core/solver/solver.ts';
+import { Solver, type SolverSetup, type TaskSteps } from '../core/solver/solver.ts';
 import { run } from '../core/train/run.ts';
 import { predictNumbers } from '../trees/score.ts';
 import type { TreesMetadata } from '../trees/stored.ts';
@@ -39,7 +39,7 @@ const fromBits = (bits: number) => new Float32Array(Int32Array.of(bits).buffer)[
 const bitsOfOne = 0x3f80_0000;
 
 /** The score that has `rank` others before it, in descending order. It bisects the bits, which are ordered like the scores. */
-function* selectScore(ctx: Driver, rank: number): Steps<number> {
+function* selectScore(ctx: Driver, rank: number): TaskSteps<number> {
   let [low, high] = [0, bitsOfOne];
   while (low < high) {
     const middle = (low + high) >> 1;
@@ -51,7 +51,7 @@ function* selectScore(ctx: Driver, rank: number): Steps<number> {
 }
 
 /** The quantile 1 − `contamination` of the scores, interpolated linearly. */
-function* findThreshold(ctx: Driver, contamination: number): Steps<number> {
+function* findThreshold(ctx: Driver, contamination: number): TaskSteps<number> {
   const position = contamination * (ctx.data.rows - 1);
   const rank = Math.floor(position);
   const upper = yield* selectScore(ctx, rank);

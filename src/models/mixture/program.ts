@@ -4,7 +4,7 @@ import { sumBy, upTo } from '../../base/lists.ts';
 import { countMomentCells, MIXTURE_ROWS } from '../../engine/memory/bindings/models/mixture.ts';
 import { walkPasses } from '../../engine/program/passes.ts';
 import { callKernel, f32, f64, viewRecord } from '../core/solver/buffers.ts';
-import { Solver, type SolverSetup, type Steps, type TaskCall } from '../core/solver/solver.ts';
+import { Solver, type SolverSetup, type TaskSteps, type TaskCall } from '../core/solver/solver.ts';
 import { axpy, clear } from '../core/solver/vectors.ts';
 import { computeConstant, countFactorCells, isFull, type CovarianceType } from './components.ts';
 import { getScratch } from './expectation.ts';
@@ -137,7 +137,7 @@ function updateConstants({ buffers, shape: { d, factorCells } }: Driver): void {
 }
 
 /** Starts from a saved model, or from the rows that are nearest to each mean. Returns `singular` of `maximize`. */
-function* initialize(ctx: Driver): Steps<number> {
+function* initialize(ctx: Driver): TaskSteps<number> {
   const { arena, options, buffers, shape } = ctx;
   const { means, factors } = buffers;
   arena.copy(means.byteOffset, options.means, means.byteLength);

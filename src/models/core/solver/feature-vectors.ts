@@ -23,7 +23,7 @@ import {
   type VectorShape,
   type WorkerShards,
 } from './shards.ts';
-import { addSums, type Solver, type Steps, type Sums } from './solver.ts';
+import { addSums, type Solver, type TaskSteps, type Sums } from './solver.ts';
 import type { VectorContext } from './vectors.ts';
 import { restoreColumns } from './local-columns.ts';
 
@@ -65,9 +65,9 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
   readonly #workers = new WeakMap<object, WorkerShards<Name>>();
   readonly #runQueue;
   /** Assigns the features to shards. Returns the number of each partition's; none if the vectors are whole. */
-  readonly open: (ctx: S['Driver']) => Steps<readonly number[]>;
+  readonly open: (ctx: S['Driver']) => TaskSteps<readonly number[]>;
   /** Gives the rows their columns back. No row task may follow. */
-  readonly close: (ctx: S['Driver']) => Steps<void>;
+  readonly close: (ctx: S['Driver']) => TaskSteps<void>;
 
   /** `solver` must declare `listVectorBuffers` and `shardPieces`. */
   constructor(solver: S, names: readonly Name[]) {
@@ -133,7 +133,7 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
   }
 
   /** Runs the queued operations. */
-  *flush(ctx: S['Driver']): Steps<readonly unknown[]> {
+  *flush(ctx: S['Driver']): TaskSteps<readonly unknown[]> {
     const queue = this.#viewWhole(ctx).queue.splice(0);
     return queue.length === 0 ? [] : (yield* this.#runQueue(ctx as Base['Driver'], queue)).flat();
   }
@@ -158,7 +158,7 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
     combine: (results: readonly Result[]) => Result = addSums,
   ) {
     const [start, flush] = [this.#define(name, run), this.flush.bind(this)];
-    return function* (ctx: S['Driver'], argument: Argument): Steps<Result> {
+    return function* (ctx: S['Driver'], argument: Argument): TaskSteps<Result> {
       const own = start(ctx, argument);
       return ctx.shape.isSharded ? combine([own, ...((yield* flush(ctx)) as Result[])]) : own;
     };
@@ -239,7 +239,7 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
       vectors: RowVectors,
       argument: Argument,
     ) => Result,
-  ): (ctx: S['Driver'], argument: Argument) => Steps<Result> {
+  ): (ctx: S['Driver'], argument: Argument) => TaskSteps<Result> {
     const { reads, sums = [], precision } = access;
     const call = this.#solver.workerTask(
       name,

@@ -43,7 +43,7 @@ import { defineTypedProgram, type ArraySharing, type TypedPushContext } from './
 
 export type TaskCall = Range & { readonly task: string; readonly argument: unknown };
 /** Steps of a driver that end with a T. */
-export type Steps<T> = Generator<readonly TaskCall[], T, readonly unknown[]>;
+export type TaskSteps<T> = Generator<readonly TaskCall[], T, readonly unknown[]>;
 
 /** Named numbers, or lists of numbers, that are summed over the partitions. */
 export type Sums = Readonly<Record<string, number | readonly number[]>>;
@@ -111,9 +111,9 @@ type Inputs<Shape, Argument, Read extends string> = {
 };
 
 type Task<Driver, Argument, Result> = {
-  (ctx: Driver, argument: Argument): Steps<Result>;
+  (ctx: Driver, argument: Argument): TaskSteps<Result>;
   /** Returns the result of each partition instead of their sum. */
-  byPartition(ctx: Driver, argument: Argument): Steps<readonly Result[]>;
+  byPartition(ctx: Driver, argument: Argument): TaskSteps<readonly Result[]>;
 };
 
 /** Returns a getter for state that a driver or worker creates on first use, and keeps for the run. */
@@ -181,7 +181,7 @@ export class Solver<
   readonly #summed = new Set<string>();
   /** The worker that has last started on this thread, by the memory of its host. */
   readonly #localWorkers = new WeakMap<WebAssembly.Memory, this['Worker']>();
-  readonly #gatherInputs: (ctx: never, inputs: readonly ScatteredInput[]) => Steps<unknown> =
+  readonly #gatherInputs: (ctx: never, inputs: readonly ScatteredInput[]) => TaskSteps<unknown> =
     this.workerTask('(gather)', {}, (ctx, _, inputs: readonly ScatteredInput[]) => {
       for (const { name, offset, shards } of inputs) {
         ctx.allGather({ at: (ctx.buffers as Arrays<Layout>)[name]!.byteOffset + offset, shards });
@@ -252,7 +252,7 @@ export class Solver<
     ctx: this['Driver'],
     reads: readonly string[],
     extents: Readonly<Record<string, Extent | undefined>> = {},
-  ): Steps<void> {
+  ): TaskSteps<void> {
     const scattered: ScatteredInput[] = [];
     for (const name of reads) {
       const array = (ctx.buffers as Arrays<Layout>)[name]!;
@@ -279,7 +279,7 @@ export class Solver<
       partitions: Range,
       argument: Argument,
     ) => Reply,
-  ): (ctx: this['Driver'], argument: Argument) => Steps<readonly Reply[]> {
+  ): (ctx: this['Driver'], argument: Argument) => TaskSteps<readonly Reply[]> {
     this.#register(task, (ctx, call) => run(ctx, call, call.argument as Argument));
     const broadcast = this.#broadcast.bind(this);
     return function* (ctx, argument) {
@@ -352,7 +352,7 @@ export class Solver<
       items: Range,
       argument: Argument,
     ) => Reply,
-  ): (ctx: this['Driver'], count: number, argument: Argument) => Steps<readonly Reply[]> {
+  ): (ctx: this['Driver'], count: number, argument: Argument) => TaskSteps<readonly Reply[]> {
     this.#register(task, (ctx, call) => run(ctx, call, call.argument as Argument));
     return function* (ctx, count, argument) {
       if (count === 0) return [];
@@ -369,7 +369,7 @@ export class Solver<
       items: Range,
       argument: Argument,
     ) => void,
-  ): (ctx: this['Driver'], count: number, argument: Argument) => Steps<void> {
+  ): (ctx: this['Driver'], count: number, argument: Argument) => TaskSteps<void> {
     this.#register(task, (ctx, call) => run(ctx, call, call.argument as Argument));
     return function* (ctx, count, argument) {
       yield ranges(count, ctx.workers).map(({ first, last }) => ({ task, argument, first, last }));
@@ -386,7 +386,10 @@ export class Solver<
     shared: readonly (keyof (Shared & Local))[],
   ): {
     ctx: Solver<Options, Shape, Shared, Local, PerRow>['Driver'];
-    advance(turn: { readonly start?: Steps<void> | undefined; readonly ending: boolean }): boolean;
+    advance(turn: {
+      readonly start?: TaskSteps<void> | undefined;
+      readonly ending: boolean;
+    }): boolean;
   } {
     const { shape, arena } = worker;
     const layout: Layout = {
@@ -405,7 +408,7 @@ export class Solver<
       ending: false,
     };
     const ctx = Object.setPrototypeOf(own, worker) as this['Driver'];
-    let [steps, replies] = [undefined as Steps<void> | undefined, [] as unknown[]];
+    let [steps, replies] = [undefined as TaskSteps<void> | undefined, [] as unknown[]];
     return {
       ctx,
       advance: ({ start, ending }) => {
@@ -422,7 +425,7 @@ export class Solver<
   }
 
   /** The steps of a driver, as plain calls where that is possible. Its worker must have run a task. */
-  #shorten(ctx: this['Driver'], steps: Steps<void>): Steps<void> {
+  #shorten(ctx: this['Driver'], steps: TaskSteps<void>): TaskSteps<void> {
     const worker = this.#localWorkers.get(ctx.arena.memory);
     this.#localWorkers.delete(ctx.arena.memory);
     const isSmall = countSmallPartitions(countEntries(ctx.data)) !== undefined;
@@ -451,14 +454,14 @@ export class Solver<
   /** `outputs`: the buffers that every host has after the run. */
   program(
     outputs: readonly (keyof Shared & string)[],
-    drive: (ctx: this['Driver']) => Steps<void>,
+    drive: (ctx: this['Driver']) => TaskSteps<void>,
   ) {
     const { name, pieces = [], indexesOnScan = false } = this.#definition;
     const openRows = this.task('(open)', {}, ({ reader }, rows) => {
       if (!indexesOnScan) reader.open(rows);
     });
     const shorten = this.#shorten.bind(this);
-    function* steps(ctx: Parameters<typeof drive>[0]): Steps<void> {
+    function* steps(ctx: Parameters<typeof drive>[0]): TaskSteps<void> {
       yield* openRows(ctx);
       yield* shorten(ctx, drive(ctx));
       for (const output of outputs) ctx.shareArray(ctx.buffers[output]);

@@ -19,7 +19,7 @@ import {
 import { hostOfWorker, listHostBounds, rangeItems } from '../../core/parallel/phases.ts';
 import { exchangeFromLeader, onLeader, runInStages } from '../../core/parallel/stages.ts';
 import { callKernel, f32, f64, i32, viewRecord } from '../../core/solver/buffers.ts';
-import { defineState, Solver, type Steps, type TaskCall } from '../../core/solver/solver.ts';
+import { defineState, Solver, type TaskSteps, type TaskCall } from '../../core/solver/solver.ts';
 import { axpy, clear, copy } from '../../core/solver/vectors.ts';
 import {
   forEachRowBlock,
@@ -320,7 +320,7 @@ function createLinearMap(ctx: Driver, { point, gradient }: Vectors) {
   return {
     projectRows,
     /** Computes the objective of L and its gradient. */
-    *evaluate(): Steps<number> {
+    *evaluate(): TaskSteps<number> {
       const value = sumBy((yield* projectRows('gradient')).flat());
       yield* sumGradient(ctx);
       const sums = buffers.sums.byteOffset;

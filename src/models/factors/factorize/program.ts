@@ -12,7 +12,7 @@ import { walkPasses } from '../../../engine/program/passes.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
 import { copyDrawnRows, pickDraws, selectDraws, type Draws } from '../../core/solver/draw-rows.ts';
 import { describeRowPieces, registerPieces } from '../../core/solver/row-pieces.ts';
-import type { Steps, TaskCall } from '../../core/solver/solver.ts';
+import type { TaskSteps, TaskCall } from '../../core/solver/solver.ts';
 import { clear } from '../../core/solver/vectors.ts';
 import { initializeFactors, makeAtoms, createColumnUpdater } from './columns.ts';
 import { isHiddenByRounding } from './convergence.ts';
@@ -112,7 +112,7 @@ function describeCodes(ctx: Driver, { streak }: State) {
 function* computeFinalCodes(
   ctx: Driver,
   args: Readonly<Record<'pass' | 'cost' | 'squares', number>> & Pick<PassArgs, 'begin' | 'gaps'>,
-): Steps<number> {
+): TaskSteps<number> {
   const { sums, results } = ctx.buffers;
   const { k, isDivergence, data } = ctx.shape;
   const { cost, gaps: hasMissing, squares } = args;
@@ -144,7 +144,7 @@ function* computeFinalCodes(
 }
 
 /** Chooses the initial H: random rows, the vectors of a model, or random numbers around the mean. */
-function* initializeColumns(ctx: Driver, mean: number): Steps<void> {
+function* initializeColumns(ctx: Driver, mean: number): TaskSteps<void> {
   const { d, k, width, isDrawn } = ctx.shape;
   const { unitScales, sums, drawn, V } = ctx.buffers;
   unitScales.fill(1);
@@ -174,7 +174,7 @@ function* encodeAll(
   ctx: Driver,
   { H, constant, squares, initialCode, gaps, isPrecise }: Update,
   momentum?: Momentum,
-): Steps<number> {
+): TaskSteps<number> {
   const cost = H.prepare(isPrecise);
   yield* encodeRows(ctx, { begin: initialCode(), isFinal: false, gaps, momentum, isPrecise });
   const [value = 0, penalty = 0] = ctx.buffers.sums;
@@ -183,7 +183,7 @@ function* encodeAll(
 }
 
 /** Updates the codes and then H, for each mini-batch of a pass. Returns the objective. */
-function* updateInBatches(ctx: Driver, update: Update): Steps<number> {
+function* updateInBatches(ctx: Driver, update: Update): TaskSteps<number> {
   const { H, constant, parts, initialCode, gaps } = update;
   const { sums, kept } = ctx.buffers;
   if (update.isPrecise) {
@@ -209,9 +209,9 @@ function* updateInBatches(ctx: Driver, update: Update): Steps<number> {
  * Updates the codes and then H, from extrapolated factors. If that gains too little to go on, the momentum restarts with
  * a plain update. So the objective never rises, and only a plain update ends the training. Returns the objective.
  */
-function* updateWithMomentum(ctx: Driver, state: State, update: Update): Steps<number> {
+function* updateWithMomentum(ctx: Driver, state: State, update: Update): TaskSteps<number> {
   const { V, previousV, sums } = ctx.buffers;
-  function* encode(momentum: Momentum): Steps<number> {
+  function* encode(momentum: Momentum): TaskSteps<number> {
     extrapolate(ctx, momentum, {
       length: V.length,
       at: V.byteOffset,

@@ -3,7 +3,7 @@
 import type { Range } from '../../../base/ranges.ts';
 import { isBetter } from '../../core/settings/winner.ts';
 import { viewRecord } from '../../core/solver/buffers.ts';
-import { defineState, type Steps } from '../../core/solver/solver.ts';
+import { defineState, type TaskSteps } from '../../core/solver/solver.ts';
 import { writeColumnAddresses } from '../shared/gram.ts';
 import {
   foldCells,
@@ -21,7 +21,7 @@ const viewFoldRecord = ({ buffers, shape }: Driver, fold: number, index: number)
   viewRecord(buffers.foldErrors, fold * shape.lambdas + index, foldCells);
 
 /** Solves a fold's path from λ index `from` on, and writes the errors. */
-function* solveFoldPath(ctx: Driver, fold: number, from: number): Steps<void> {
+function* solveFoldPath(ctx: Driver, fold: number, from: number): TaskSteps<void> {
   const solver = yield* startSolver(ctx, fold);
   const target = ctx.options.tol * solver.scale;
   for (let index = from; index < ctx.buffers.results[result.count]!; index++) {
@@ -44,7 +44,7 @@ const getPrivateSolver = defineState((worker: Worker) => {
   return fork;
 });
 
-function* solveFoldPaths(ctx: Driver, { first, last }: Range, from: number): Steps<void> {
+function* solveFoldPaths(ctx: Driver, { first, last }: Range, from: number): TaskSteps<void> {
   for (let fold = first; fold < last; fold++) yield* solveFoldPath(ctx, fold, from);
 }
 
@@ -59,7 +59,7 @@ const advanceFolds = lassoSolver.parallelFor(
 );
 
 /** Every worker solves its own folds, in turns that are short enough for a stop request. */
-function* solveFolds(ctx: Driver, folds: number, from: number): Steps<void> {
+function* solveFolds(ctx: Driver, folds: number, from: number): TaskSteps<void> {
   let done = yield* advanceFolds(ctx, folds, { from, ending: ctx.ending });
   while (done.includes(false)) done = yield* advanceFolds(ctx, folds, { ending: ctx.ending });
 }
@@ -69,7 +69,7 @@ export const hasParallelFolds = ({ hosts, data }: Driver) =>
   hosts.length === 1 && data.spill === undefined;
 
 /** Solves and scores every fold's path from λ index `from` on. */
-export function* crossValidate(ctx: Driver, from: number): Steps<void> {
+export function* crossValidate(ctx: Driver, from: number): TaskSteps<void> {
   const { folds } = ctx.options;
   if (hasParallelFolds(ctx)) yield* solveFolds(ctx, folds, from);
   else for (let fold = 0; fold < folds; fold++) yield* solveFoldPath(ctx, fold, from);

@@ -45,7 +45,7 @@ type Ctx = BoostScheduler<StepState<Work, HoldoutReply>> & {
   /** Set if the scheduler thread does the work itself. On small tables the work is cheaper than a message. */
   readonly inline?: { run(phase: Phase): void; grow(trees: RoundParams & Range): void };
 };
-type Steps<T> = ScheduleSteps<Work, HoldoutReply, T>;
+type BoostSteps<T> = ScheduleSteps<Work, HoldoutReply, T>;
 
 /** State carried from round to round, apart from the scores and the trees. */
 type State = GradientBounds & {
@@ -70,7 +70,7 @@ type State = GradientBounds & {
   readonly offset: number;
 };
 
-function* runPhase(ctx: Ctx, phase: Phase): Steps<void> {
+function* runPhase(ctx: Ctx, phase: Phase): BoostSteps<void> {
   if (ctx.inline) ctx.inline.run(phase);
   else yield* onEveryPartition(ctx, phase);
 }
@@ -105,7 +105,7 @@ function setInitialScores(ctx: Ctx, scores: readonly number[]): number {
 function* startObjective(ctx: Ctx, usual: readonly number[]) {
   const fixed = ctx.options.first ? usual : ctx.options.loss.custom!.initial;
   let secant: Secant | undefined;
-  function* evaluate(tried: readonly number[]): Steps<void> {
+  function* evaluate(tried: readonly number[]): BoostSteps<void> {
     yield* runPhase(ctx, { kind: 'custom', turn: 0, offset: setInitialScores(ctx, tried), secant });
     secant = chooseSecant(ctx);
   }
@@ -119,7 +119,7 @@ function* startObjective(ctx: Ctx, usual: readonly number[]) {
 }
 
 /** Sets the initial scores (the classes' log odds, or the mean), and computes the total weight. */
-function* initState(ctx: Ctx): Steps<State> {
+function* initState(ctx: Ctx): BoostSteps<State> {
   const { options } = ctx;
   const K = (ctx.data as Samples).classes.length;
   yield* runPhase(ctx, { kind: 'prior' });
@@ -162,7 +162,7 @@ const readSizes = (ctx: Ctx, total: Float64Array): State['sizes'] => [
 ];
 
 /** Measures the sizes of a round's gradients, unless they are known. For ranking, this also computes the gradients. */
-function* measureGradients(ctx: Ctx, state: State): Steps<void> {
+function* measureGradients(ctx: Ctx, state: State): BoostSteps<void> {
   const [{ turn, offset }, { kind }] = [state, ctx.options.loss];
   if (kind === 'rank') {
     yield* runPhase(ctx, { kind: 'pairs', turn });
@@ -175,7 +175,7 @@ function* measureGradients(ctx: Ctx, state: State): Steps<void> {
 }
 
 /** Calls a custom objective with the present scores. Returns the sums of the partitions. */
-function* callObjective(ctx: Ctx, state: State): Steps<Float64Array> {
+function* callObjective(ctx: Ctx, state: State): BoostSteps<Float64Array> {
   const { turn, offset, fit } = state;
   yield* runPhase(ctx, { kind: 'custom', turn, offset, secant: fit?.secant });
   checkDerivatives(ctx, turn);
@@ -185,7 +185,7 @@ function* callObjective(ctx: Ctx, state: State): Steps<Float64Array> {
 }
 
 /** A round ends with the gradients of the next, so a run begins by computing them. @throws ERR_CONFIG if a checkpoint has others */
-function* beginObjective(ctx: Ctx, state: State): Steps<void> {
+function* beginObjective(ctx: Ctx, state: State): BoostSteps<void> {
   const saved = state.sizes;
   yield* callObjective(ctx, state);
   state.changes ??= [0, 0];
@@ -225,7 +225,7 @@ function estimateNoise(ctx: Ctx, { loss, weight, delta, noise }: State): number 
 }
 
 /** Evaluates the trees so far. Returns the early-stopping metric, unless that is the loss. */
-function* evaluateRound(ctx: Ctx, state: State): Steps<number | undefined> {
+function* evaluateRound(ctx: Ctx, state: State): BoostSteps<number | undefined> {
   const total = sumPartitions(ctx);
   const [, weight = 0, , holdoutWeight = 0] = total;
   const [sum, holdoutLoss] = state.changes ?? [total[0]!, total[2]!];
@@ -260,7 +260,7 @@ function addExtremes(ctx: Ctx, round: RoundParams): RoundParams {
 }
 
 /** Grows a tree for each output: either each tree on one worker, or on all workers together. */
-function* growAll(ctx: Ctx, given: RoundParams): Steps<void> {
+function* growAll(ctx: Ctx, given: RoundParams): BoostSteps<void> {
   const { outputs } = ctx.options;
   const round = addExtremes(ctx, given);
   if (ctx.inline) ctx.inline.grow({ ...round, first: 0, last: outputs });
@@ -271,7 +271,7 @@ function* growAll(ctx: Ctx, given: RoundParams): Steps<void> {
 }
 
 /** Computes a round; returns true after the last one. */
-function* runRound(ctx: Ctx, state: State): Steps<boolean> {
+function* runRound(ctx: Ctx, state: State): BoostSteps<boolean> {
   const { turns, earlyStoppingRounds, subsample, held, loss, learningRate } = ctx.options;
   const { turn, offset, delta, fit, loss: lastLoss } = state;
   yield* measureGradients(ctx, state);

@@ -1,7 +1,7 @@
 // The Gram matrix Y Yᵀ of a few dense rows, which then stands in for the data. A batch of rows is gathered as packed
 // panels, and multiplied by the rows from there on: half a product for each row, in wide blocks.
 import type { Range } from '../../../../base/ranges.ts';
-import { defineState, type Steps } from '../../../core/solver/solver.ts';
+import { defineState, type TaskSteps } from '../../../core/solver/solver.ts';
 import { forEachRowBlock, type RowBlock } from '../../products.ts';
 import { gramBatch, solver, type Driver } from './solver.ts';
 
@@ -70,7 +70,7 @@ const multiplyBatch = solver.task(
   },
 );
 
-export function* computeGram(ctx: Driver): Steps<void> {
+export function* computeGram(ctx: Driver): TaskSteps<void> {
   const { d, n } = ctx.shape;
   const { batch, batchPanels, gram } = ctx.buffers;
   for (let first = 0; first < n; first += gramBatch) {

@@ -1,6 +1,6 @@
 // Products of a block of vectors with Yᵀ Y, Y and Yᵀ, where row i of Y is √(w_i / (n − 1)) s (x_i − m). Sparse rows and
 // bytes keep their zeros: m is subtracted from the products instead. Every result goes to the buffer `block`.
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { factorExtents, forEachRowBlock, packFactor, type RowBlock } from '../../products.ts';
 import { createTallOps, viewTall } from '../../tall.ts';
 import { solver, type Driver } from './solver.ts';
@@ -156,7 +156,7 @@ function readSums(ctx: Driver): void {
 }
 
 /** block ← Yᵀ Y block */
-export function* multiplyCovariance(ctx: Driver): Steps<void> {
+export function* multiplyCovariance(ctx: Driver): TaskSteps<void> {
   writeFactor(ctx);
   yield* sumCovarianceProduct(ctx);
   readSums(ctx);
@@ -178,7 +178,7 @@ function writeRowBlock({
 }
 
 /** block ← Yᵀ block */
-export function* multiplyTransposed(ctx: Driver): Steps<void> {
+export function* multiplyTransposed(ctx: Driver): TaskSteps<void> {
   writeRowBlock(ctx);
   ctx.buffers.shift.fill(0);
   yield* sumTransposedProduct(ctx);
@@ -186,7 +186,7 @@ export function* multiplyTransposed(ctx: Driver): Steps<void> {
 }
 
 /** block ← Y Yᵀ block */
-export function* multiplyGram(ctx: Driver): Steps<void> {
+export function* multiplyGram(ctx: Driver): TaskSteps<void> {
   const { n, blockSize, hasGram } = ctx.shape;
   const { block, rowBlock, gram, V } = ctx.buffers;
   const [product, bytes] = [(hasGram ? V : rowBlock).byteOffset, blockSize * 4];

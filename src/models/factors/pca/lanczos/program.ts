@@ -12,7 +12,7 @@
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import { countEntries } from '../../../core/train/run.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../../core/train/size-estimate.ts';
-import type { Steps, TaskCall } from '../../../core/solver/solver.ts';
+import type { TaskSteps, TaskCall } from '../../../core/solver/solver.ts';
 import type { Eigen } from '../../tall.ts';
 import {
   appendBlock,
@@ -59,7 +59,7 @@ function createState(ctx: Driver): State {
 }
 
 /** Runs a pass. It may end early if a Rayleigh-Ritz step, of about m³ operations, costs less than a scan. */
-function* expandBasis(basis: Basis): Steps<RitzPairs> {
+function* expandBasis(basis: Basis): TaskSteps<RitzPairs> {
   const { ctx, state, length } = basis;
   const { k, blockSize, passSize, hasGram } = ctx.shape;
   const end = Math.min(length, state.m + passSize);
@@ -81,7 +81,7 @@ function* extractRitzVectors(
   old: Basis,
   { vectors }: Eigen,
   empty: ReturnType<typeof describeEmptyBasis>,
-): Steps<Basis> {
+): TaskSteps<Basis> {
   const { ctx, state, tall, Q } = old;
   const { m, side } = state;
   const size = Math.min(m, empty.band);
@@ -102,7 +102,7 @@ function* extractRitzVectors(
 }
 
 /** Makes room for the next pass, or starts a refinement. */
-function* restartIfNeeded(basis: Basis, pairs: RitzPairs): Steps<void> {
+function* restartIfNeeded(basis: Basis, pairs: RitzPairs): TaskSteps<void> {
   const { ctx, state, length } = basis;
   const { passSize } = ctx.shape;
   const isFull = Math.min(length, state.size + passSize) > state.capacity;

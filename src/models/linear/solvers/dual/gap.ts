@@ -6,7 +6,7 @@
 // equals the row's loss at 0, so the first term grows by at most t Σ loss_i; u moves by at most t Σ |β_i| ‖x_i‖ / l2.
 // Several classes have no such scaling. Their gap gets ‖Σ β‖₁, which covers intercepts within 1 of their optimum.
 import { sumBy } from '../../../../base/lists.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { computePenalty, viewWeights, type Driver } from './layout.ts';
 import { shortenLocalSteps } from './replicated.ts';
 import type { ProblemState } from './state.ts';
@@ -48,7 +48,7 @@ function chooseInset({ shape, options }: Driver, unit: number): number {
 }
 
 /** Measures both bounds, and marks the problems that are solved. */
-export function* measureGaps(ctx: Driver, problems: readonly ProblemState[]): Steps<void> {
+export function* measureGaps(ctx: Driver, problems: readonly ProblemState[]): TaskSteps<void> {
   const { fitIntercept, tol } = ctx.options;
   for (const { state, primal, rowGaps, ...sums } of yield* measurePrimal(ctx, problems)) {
     if (fitIntercept) state.cursor.imbalance = sums.imbalance;

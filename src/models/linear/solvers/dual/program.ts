@@ -9,7 +9,7 @@
 import { findPartitionWorker } from '../../../../base/assignment.ts';
 import { maxBy, sumBy, upTo } from '../../../../base/lists.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import {
   computeCoupling,
   isBoundStrict,
@@ -59,7 +59,7 @@ const createProblem = (ctx: Driver, problem: number): ProblemState => ({
   history: [],
 });
 
-function* computeMoments(ctx: Driver): Steps<Moments> {
+function* computeMoments(ctx: Driver): TaskSteps<Moments> {
   const { n, l2, curvature } = ctx.shape;
   const { norms, costs, labels, costSquares } = yield* openPartitions(ctx);
   const scale = {
@@ -74,7 +74,7 @@ function* computeMoments(ctx: Driver): Steps<Moments> {
 }
 
 /** Ends unsolved problems. Their result is never worse than weights of 0. */
-function* abandon(ctx: Driver, problems: readonly ProblemState[]): Steps<void> {
+function* abandon(ctx: Driver, problems: readonly ProblemState[]): TaskSteps<void> {
   for (const state of problems) state.status = 'abandoned';
   yield* measurePrimal(ctx, problems, true);
 }
@@ -159,7 +159,7 @@ function* runPass(
   ctx: Driver,
   problems: readonly ProblemState[],
   moments: Moments,
-): Steps<boolean> {
+): TaskSteps<boolean> {
   const list = (status: ProblemState['status']) =>
     problems.filter((state) => state.status === status);
   while (list('running').length === 0) {

@@ -12,7 +12,7 @@ import { sumPartitions } from '../../../../engine/program/partition-sums.ts';
 import { hostOfWorker, rangeItems } from '../../../core/parallel/phases.ts';
 import { countEntries } from '../../../core/train/run.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
-import { addSums, type Steps } from '../../../core/solver/solver.ts';
+import { addSums, type TaskSteps } from '../../../core/solver/solver.ts';
 import { clear } from '../../../core/solver/vectors.ts';
 import { solver, viewIntercepts, type Driver, type Worker } from './layout.ts';
 import {
@@ -167,7 +167,7 @@ export function shortenLocalSteps(merge: MergeState): void {
   if (merge.minStep >= tuning.backoff * tuning.shortestStep) merge.minStep /= tuning.backoff;
 }
 
-function* startReplicas(ctx: Driver, problem: number, moments: Moments): Steps<MergeState> {
+function* startReplicas(ctx: Driver, problem: number, moments: Moments): TaskSteps<MergeState> {
   const steps = { ...planMerges(ctx, moments).initial, lags: 0, lastGap: 0 };
   yield* clearVectors(ctx);
   if (derivesDuals(ctx)) yield* sumImplied(ctx, problem);

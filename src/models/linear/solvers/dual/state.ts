@@ -1,5 +1,5 @@
 // The state of one problem between two passes, besides its weights and duals. Values are n times the objective's.
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { clear } from '../../../core/solver/vectors.ts';
 import { viewIntercepts, viewWeights, type Driver, type Worker } from './layout.ts';
 import type { Sample } from './progress.ts';
@@ -60,7 +60,7 @@ export type Schedule = (
   ctx: Driver,
   problems: readonly ProblemState[],
   moments: Moments,
-) => Steps<readonly Advance[]>;
+) => TaskSteps<readonly Advance[]>;
 
 /** Sets a problem's weights to those that duals of 0 imply. */
 export function resetWeights(ctx: Worker, problem: number, intercept: number): void {

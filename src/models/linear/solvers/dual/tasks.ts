@@ -2,7 +2,7 @@
 import { upTo } from '../../../../base/lists.ts';
 import { hostOfWorker, rangeItems } from '../../../core/parallel/phases.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
-import { addSums, type Steps, type Sums } from '../../../core/solver/solver.ts';
+import { addSums, type TaskSteps, type Sums } from '../../../core/solver/solver.ts';
 import {
   countSlotBytes,
   dualsPiece,
@@ -29,7 +29,7 @@ export function defineProblemTask<Argument, Result extends Sums>(
       dividesProblems(ctx) ? [run(ctx, all[i]!, 0)] : all.map((argument) => run(ctx, argument, i)),
     ),
   );
-  return function* (ctx: Driver, all: readonly Argument[]): Steps<readonly Result[]> {
+  return function* (ctx: Driver, all: readonly Argument[]): TaskSteps<readonly Result[]> {
     if (all.length === 0) return [];
     if (dividesProblems(ctx)) {
       const byProblem = Object.setPrototypeOf({ partitions: all.length }, ctx) as Driver;
@@ -107,7 +107,7 @@ export const sumRows = defineProblemTask(
 const sendWeights = solver.task('send', {}, (ctx) => ctx.shareArray(ctx.buffers.weights));
 
 /** Brings the weights to the driver's host. Only a single replica on another host has to send them. */
-export function* gatherWeights(ctx: Driver): Steps<void> {
+export function* gatherWeights(ctx: Driver): TaskSteps<void> {
   if (ctx.partitions === 1 && ctx.hosts.length > 1) yield* sendWeights(ctx);
 }
 

@@ -6,7 +6,7 @@
 // With an intercept, u must sum to 0. What remains is charged as |Σ u| times a generous distance of the centred
 // intercept from its optimum. Without any penalty there is no dual, and the last step's decrease stands for the gap.
 import { maxBy } from '../../../../base/lists.ts';
-import { addSums, type Steps } from '../../../core/solver/solver.ts';
+import { addSums, type TaskSteps } from '../../../core/solver/solver.ts';
 import { ORDINARY_SCALES } from '../../shared/outlier-tolerance.ts';
 import { vectors } from './layout.ts';
 import { hasClassLabels } from './objective.ts';
@@ -81,7 +81,7 @@ export const scanGradient = vectors.reduce(
   (shards) => ({ ...addSums(shards), largest: maxBy(shards, ({ largest }) => largest) }),
 );
 
-function* boundGap(run: Run, gradient: Gradient): Steps<number> {
+function* boundGap(run: Run, gradient: Gradient): TaskSteps<number> {
   const { ctx, point, state } = run;
   const { l1, l2 } = getPenalty(run);
   if (l1 === 0)
@@ -95,7 +95,7 @@ function* boundGap(run: Run, gradient: Gradient): Steps<number> {
   return point.objective - dual + chargeImbalance(run, gradient);
 }
 
-export function* certify(run: Run): Steps<Certificate> {
+export function* certify(run: Run): TaskSteps<Certificate> {
   const { ctx, point } = run;
   const squares = yield* centreGradient(run);
   const gap = yield* boundGap(run, { squares, value: point.objective, vector: 'gradient' });

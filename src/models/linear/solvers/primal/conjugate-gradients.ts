@@ -1,5 +1,5 @@
 // Preconditioned conjugate gradients on the Newton system H · direction = −gradient (Nocedal and Wright 2006, ch. 5).
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { axpy, copy, dot } from '../../../core/solver/vectors.ts';
 import { vectors } from './layout.ts';
 import { multiplyHessian } from './objective.ts';
@@ -32,7 +32,7 @@ const addRidges = vectors.reduce('curvature', (ctx, shard, { l2, damping, interc
 });
 
 /** `product` ← H `search`. Returns their dot product. */
-export function* multiply(run: Run): Steps<number> {
+export function* multiply(run: Run): TaskSteps<number> {
   const { ctx, state } = run;
   const { l1, l2 } = getPenalty(run);
   yield* multiplyHessian(ctx, state.progress.precision);
@@ -66,7 +66,7 @@ export type Iterate = {
 export function* runConjugateGradients(
   run: Run,
   isDone: (iterate: Iterate) => boolean,
-): Steps<Iterate> {
+): TaskSteps<Iterate> {
   const { ctx } = run;
   const first = yield* precondition(run);
   let [rho, beta] = [first.rho, 0];

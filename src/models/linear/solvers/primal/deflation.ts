@@ -3,7 +3,7 @@
 // known there: those weights sum to 0. So the weights start like that, and every direction is projected to keep it.
 import { callKernel } from '../../../core/solver/buffers.ts';
 import { locateColumns, type Shard } from '../../../core/solver/shards.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import type { VectorContext } from '../../../core/solver/vectors.ts';
 import { vectors } from './layout.ts';
 import type { Field, Run } from './state.ts';
@@ -60,6 +60,6 @@ const sumWeights = vectors.reduce('fields', (ctx, shard, fields: readonly Field[
   sums: sumFields(ctx, shard, shard.weights, fields),
 }));
 
-export function* deflateWeights(run: Run): Steps<void> {
+export function* deflateWeights(run: Run): TaskSteps<void> {
   deflate(run, 'weights', (yield* sumWeights(run.ctx, run.fields)).sums);
 }

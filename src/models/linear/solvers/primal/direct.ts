@@ -9,7 +9,7 @@ import { upTo } from '../../../../base/lists.ts';
 import { storageCode } from '../../../../engine/dataset/rows/row-index.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { axpy, clear, copy, dot } from '../../../core/solver/vectors.ts';
 import { isQuadratic } from '../problem.ts';
 import {
@@ -167,7 +167,7 @@ function countSampleRows(run: Run): number {
   return sample < run.point.active ? sample : Infinity;
 }
 
-function* factorFeatures(run: Run, isQuantized: boolean): Steps<(x: Float64Array) => void> {
+function* factorFeatures(run: Run, isQuantized: boolean): TaskSteps<(x: Float64Array) => void> {
   const { ctx } = run;
   const { columns, classes, width } = ctx.shape;
   const { l2 } = getPenalty(run);
@@ -205,7 +205,7 @@ function* factorFeatures(run: Run, isQuantized: boolean): Steps<(x: Float64Array
     });
 }
 
-function* factorActiveRows(run: Run, isQuantized: boolean): Steps<(x: Float64Array) => void> {
+function* factorActiveRows(run: Run, isQuantized: boolean): TaskSteps<(x: Float64Array) => void> {
   const { ctx } = run;
   const { l2 } = getPenalty(run);
   const count = yield* computeRowGram(ctx, isQuantized);

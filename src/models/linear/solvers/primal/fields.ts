@@ -2,7 +2,7 @@
 // end, are a field if they have one value, and no entry at another position lies in their range of columns.
 import type { Range } from '../../../../base/ranges.ts';
 import { rangeItems } from '../../../core/parallel/phases.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { solver, type Driver } from './layout.ts';
 import type { Field } from './state.ts';
 import { countBounds } from '../../../../engine/memory/bindings/primal/fields.ts';
@@ -56,7 +56,7 @@ const boundEntries = solver.workerTask('bounds', {}, (ctx, partitions) => {
   return Array.from(bounds);
 });
 
-export function* findFields(ctx: Driver): Steps<readonly Field[]> {
+export function* findFields(ctx: Driver): TaskSteps<readonly Field[]> {
   const { fitIntercept, l1Ratio, loss } = ctx.options;
   // A shift would destroy the zeros of the L1 penalty, and Crammer–Singer damps its intercepts.
   if (ctx.data.storage !== 'csr' || !fitIntercept || l1Ratio > 0 || loss.kind === 'crammer-singer')

@@ -5,7 +5,7 @@ import { align } from '../../../../engine/memory/address.ts';
 import { rangeItems } from '../../../core/parallel/phases.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import type { Chunk } from '../../../core/solver/partition.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { clear, copy } from '../../../core/solver/vectors.ts';
 import { sliceCells, solver, vectors, type Driver, type Rows, type Worker } from './layout.ts';
 import { getMemory, locateRow } from './row-state.ts';
@@ -131,7 +131,7 @@ export function* computeFeatureGram(
     rows,
     isQuantized,
   }: { features: readonly number[]; output: number; rows: number; isQuantized: boolean },
-): Steps<void> {
+): TaskSteps<void> {
   const { kernels, buffers, shape, data } = ctx;
   const { means, diagonal, search, cells, width } = vectors.view(ctx);
   const [order, stride, spacing] = [
@@ -235,7 +235,7 @@ const squareActiveRows = solver.parallelFor(
  * Gathers S, the rows with curvature, in `activeRows`, and writes S Sᵀ to `gram`. Returns their number. Woodbury's formula
  * needs the exact product, so S itself is what gets quantized.
  */
-export function* computeRowGram(ctx: Driver, isQuantized: boolean): Steps<number> {
+export function* computeRowGram(ctx: Driver, isQuantized: boolean): TaskSteps<number> {
   const { centre, activeRows, activeIndex } = ctx.buffers;
   const { means, columns } = vectors.view(ctx);
   copy(ctx, means.subarray(0, columns), centre);

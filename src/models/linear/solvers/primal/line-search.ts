@@ -1,5 +1,5 @@
 // Moves the weights along `direction`. The full step is evaluated first, and is usually taken.
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { axpy, copy, dot } from '../../../core/solver/vectors.ts';
 import { vectors } from './layout.ts';
 import { describeLoss, evaluate, probeScores } from './objective.ts';
@@ -32,7 +32,7 @@ const measureSlope = vectors.reduce('slope', (ctx, { gradient, direction }) => (
 
 type Trial = Readonly<Record<'step' | 'value' | 'slope', number>>;
 
-function* moveTo(run: Run, step: number): Steps<Trial> {
+function* moveTo(run: Run, step: number): TaskSteps<Trial> {
   move(run.ctx, step);
   yield* evaluate(run);
   return { step, value: run.point.value, ...(yield* measureSlope(run.ctx)) };
@@ -57,7 +57,7 @@ function proposeStep(
 }
 
 /** Finds nearly the minimum of a smooth objective along the line. Returns the step; 0 if none descends. */
-export function* searchLine(run: Run): Steps<number> {
+export function* searchLine(run: Run): TaskSteps<number> {
   const { ctx, point } = run;
   const { l2 } = getPenalty(run);
   const { slope, cross, squares } = yield* beginLine(ctx);
@@ -66,7 +66,7 @@ export function* searchLine(run: Run): Steps<number> {
   const isFlat = (trial: Trial, fraction: number) =>
     Math.abs(trial.slope) <= -fraction * slope &&
     trial.value <= start.value + roundingError * Math.abs(start.value);
-  function* probe(step: number): Steps<Trial> {
+  function* probe(step: number): TaskSteps<Trial> {
     const rows = yield* probeScores(ctx, [describeLoss(run), step]);
     const penalty = point.value - point.smoothed + l2 * step * (cross + (step * squares) / 2);
     return { step, value: rows.value + penalty, slope: rows.slope + l2 * (cross + step * squares) };
@@ -90,7 +90,7 @@ export function* searchLine(run: Run): Steps<number> {
 }
 
 /** For the L1 penalty: halves the step until it gives some of the `predicted` change (Armijo). */
-export function* backtrack(run: Run, predicted: number): Steps<number> {
+export function* backtrack(run: Run, predicted: number): TaskSteps<number> {
   if (!(predicted < 0)) return 0;
   const { value } = run.point;
   yield* beginLine(run.ctx);

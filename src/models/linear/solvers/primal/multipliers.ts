@@ -3,7 +3,7 @@
 //
 // σ follows the size of the multipliers. On separable data these are tiny, and with a larger σ every step would stop at
 // the next row that reaches its margin. Squared margin losses have the same trouble there, and get the same cure.
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { estimateScoreUnit, getTarget } from './certificate.ts';
 import { solver } from './layout.ts';
 import { describeLoss, evaluate, hasClassLabels, storeMultipliers } from './objective.ts';
@@ -31,7 +31,7 @@ const clearMultipliers = solver.task('clear-multipliers', {}, (ctx, { index }) =
 });
 
 /** Call it with weights of 0. At first a loss is quadratic within a typical error of its kink. */
-export function* startMultipliers(run: Run): Steps<void> {
+export function* startMultipliers(run: Run): TaskSteps<void> {
   const { ctx, state } = run;
   const { progress } = state;
   const { loss } = ctx.options;
@@ -55,7 +55,7 @@ function scaleSigma({ ctx, point, state }: Run): number {
 }
 
 /** Moves the multipliers if Newton's method gains little beside the rows' gaps, which only they can close. */
-function* advance(run: Run): Steps<boolean> {
+function* advance(run: Run): TaskSteps<boolean> {
   const { ctx, point, state } = run;
   const { progress } = state;
   const { kind, parameter = 0 } = ctx.options.loss;
@@ -74,7 +74,7 @@ function* advance(run: Run): Steps<boolean> {
 }
 
 /** Returns true if the smoothed loss has changed. */
-export function* updateMultipliers(run: Run): Steps<boolean> {
+export function* updateMultipliers(run: Run): TaskSteps<boolean> {
   const { progress } = run.state;
   const [scale, sharpness] = [scaleSigma(run), progress.sharpness || 1];
   // A squared loss has the curvature 2.

@@ -3,7 +3,7 @@
 // Conjugate gradients start with the diagonal as preconditioner. When their observed rate of convergence predicts more
 // work than a factorization takes, they continue with the factor: first with f32 products, then with f64 ones.
 // Work is counted in multiply-adds.
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { axpy, clear } from '../../../core/solver/vectors.ts';
 import { isQuadratic } from '../problem.ts';
 import { boundSmoothGap, getTarget, type Certificate } from './certificate.ts';
@@ -60,7 +60,7 @@ const factoredProducts = 2;
 const leastSquaresProducts = 1000;
 
 /** Renews a preconditioner that has aged. Returns true if it belongs to the current curvature. */
-function* refreshPreconditioner(run: Run, factorCost: number): Steps<boolean> {
+function* refreshPreconditioner(run: Run, factorCost: number): TaskSteps<boolean> {
   const { preconditioner, lastProducts, credit } = run.state.progress;
   const isNew = preconditioner === 'none';
   if (!isNew && isQuadratic(run.ctx.options.loss)) return true;
@@ -95,7 +95,7 @@ function projectProducts({ products, rate }: Iterate, remainder: number): number
   return products * Math.max(1, Math.min(linear, Math.max(2, (products / 24) ** 2)));
 }
 
-export function* computeNewtonDirection(run: Run, { squares }: Certificate): Steps<void> {
+export function* computeNewtonDirection(run: Run, { squares }: Certificate): TaskSteps<void> {
   const { ctx } = run;
   const { progress } = run.state;
   const { credit } = progress;

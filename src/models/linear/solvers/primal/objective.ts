@@ -5,7 +5,7 @@ import * as codes from '../../../../engine/memory/bindings/primal/losses.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import type { RowVectors } from '../../../core/solver/feature-vectors.ts';
 import type { Chunk } from '../../../core/solver/partition.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { copy } from '../../../core/solver/vectors.ts';
 import type { LossKind } from '../problem.ts';
 import { solver, vectors, type Driver, type Rows, type Worker } from './layout.ts';
@@ -135,7 +135,7 @@ const addPenalty = vectors.reduce(
 );
 
 /** Updates `run.point` and the rows' curvatures; on request also `gradient`, which includes the L2 penalty. */
-export function* evaluate(run: Run, what: 'gradient' | 'value' = 'gradient'): Steps<void> {
+export function* evaluate(run: Run, what: 'gradient' | 'value' = 'gradient'): TaskSteps<void> {
   const { ctx } = run;
   const { sums } = yield* (what === 'gradient' ? sumGradient : sumLoss)(ctx, describeLoss(run));
   const rows = Object.fromEntries(lossSumNames.map((name, i) => [name, sums[i]])) as LossSums;
@@ -248,7 +248,7 @@ const copyMeans = vectors.update('squares', (ctx, { means, diagonal }) => {
 });
 
 /** `means` ← Σ h x, and `diagonal` ← Σ h x². If all entries are 1, one sum serves as both, and only one travels. */
-export function* sumMoments({ ctx, fields }: Run): Steps<void> {
+export function* sumMoments({ ctx, fields }: Run): TaskSteps<void> {
   const ones = fields.filter(({ value }) => value === 1).length * ctx.shape.rows;
   if (ones === 0 || ones !== ctx.data.nonzeros) return yield* sumBoth(ctx);
   yield* sumMeans(ctx);
@@ -289,7 +289,10 @@ const probeRecomputed = vectors.rowTask(
 );
 
 /** Loss and slope at the fraction `step` of the way between the last two evaluations. */
-export const probeScores = (ctx: Driver, probe: Probe): Steps<{ value: number; slope: number }> =>
+export const probeScores = (
+  ctx: Driver,
+  probe: Probe,
+): TaskSteps<{ value: number; slope: number }> =>
   (ctx.shape.scoreCopies > 1 ? probeKept : probeRecomputed)(ctx, probe);
 
 /** The multipliers become the rows' gradients at the last evaluation. */

@@ -1,7 +1,7 @@
 // The preconditioner of conjugate gradients: centred features (assembly/primal/features.ts), divided by the Hessian's
 // diagonal or solved with its factor (direct.ts).
 import { callKernel } from '../../../core/solver/buffers.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { copy } from '../../../core/solver/vectors.ts';
 import { isPiecewiseLinear } from '../problem.ts';
 import { deflate, sumFields } from './deflation.ts';
@@ -46,7 +46,7 @@ const sumDiagonal = vectors.reduce('trace', ({ kernels }, { cells, diagonal }, l
  * With more features than rows, most of the Hessian's eigenvalues equal l2, and dividing by its diagonal would spread
  * them out. So only the largest features are scaled: the floor τ solves Σ min(1, diagonal / τ) = effective rows.
  */
-function* chooseFloor(run: Run): Steps<number> {
+function* chooseFloor(run: Run): TaskSteps<number> {
   const { ctx, point } = run;
   const { columns, classes } = ctx.shape;
   const { l1, l2 } = getPenalty(run);
@@ -64,7 +64,7 @@ function* chooseFloor(run: Run): Steps<number> {
   return l2 + floor;
 }
 
-export function* updateDiagonal(run: Run): Steps<void> {
+export function* updateDiagonal(run: Run): TaskSteps<void> {
   const { progress } = run.state;
   yield* sumMoments(run);
   centreMoments(run.ctx, invertIntercepts(run));
@@ -73,7 +73,7 @@ export function* updateDiagonal(run: Run): Steps<void> {
 }
 
 /** The diagonal must be up to date. */
-export function* updateFactor(run: Run): Steps<void> {
+export function* updateFactor(run: Run): TaskSteps<void> {
   const { progress } = run.state;
   const { weights, anchor } = vectors.view(run.ctx);
 
@@ -89,7 +89,7 @@ export function* updateFactor(run: Run): Steps<void> {
 }
 
 /** Computes the factor of a checkpoint again. */
-export function* restoreFactor(run: Run): Steps<void> {
+export function* restoreFactor(run: Run): TaskSteps<void> {
   const { ctx, state } = run;
   const { weights, anchor, previous } = vectors.view(ctx);
   const { progress } = state;
@@ -135,7 +135,7 @@ const divide = vectors.reduce('precondition', (ctx, shard, { from, bias, by }: D
 });
 
 /** `product` ← the gradient of the centred features. Returns its squared norm. */
-export function* centreGradient({ ctx }: Run): Steps<number> {
+export function* centreGradient({ ctx }: Run): TaskSteps<number> {
   const bias = Array.from(vectors.intercepts(ctx, 'gradient'));
   return (yield* divide(ctx, { from: 'gradient', bias })).squares;
 }
@@ -157,7 +157,7 @@ function* divideByFactor(run: Run, bias: readonly number[]): ReturnType<typeof d
 }
 
 /** `product` ← M⁻¹ `residual`. Returns their dot product, and the centred residual's squared norm. */
-export function* precondition(run: Run): Steps<Readonly<Record<'rho' | 'squares', number>>> {
+export function* precondition(run: Run): TaskSteps<Readonly<Record<'rho' | 'squares', number>>> {
   const { ctx, fields } = run;
   const { preconditioner, floor } = run.state.progress;
   const bias = Array.from(vectors.intercepts(ctx, 'residual'));

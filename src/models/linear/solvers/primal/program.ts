@@ -8,7 +8,7 @@ import { upTo } from '../../../../base/lists.ts';
 import type { ShardedState } from '../../../../engine/program/pass-state.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import { describeRowPieces } from '../../../core/solver/row-pieces.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { listLambdas } from '../../shared/lambdas.ts';
 import {
   certify,
@@ -44,7 +44,7 @@ const [maxIdle, maxRetries] = [5, 3];
 const openRows = solver.task('allocate', {}, allocateRows);
 
 /** The smallest λ at which all weights are 0. If no feature is informative, any λ serves. */
-function* computeMaxLambda(run: Run): Steps<number> {
+function* computeMaxLambda(run: Run): TaskSteps<number> {
   const { ctx } = run;
   resetWeights(run);
   yield* evaluate(run);
@@ -59,7 +59,7 @@ function* computeMaxLambda(run: Run): Steps<number> {
   return Number.isFinite(lambda) ? lambda || 1 : 1;
 }
 
-function* startProblem(run: Run): Steps<void> {
+function* startProblem(run: Run): TaskSteps<void> {
   const { ctx, state } = run;
   state.progress = createProgress(ctx.options.path > 0 ? 0 : state.start.passes);
   resetWeights(run);
@@ -83,7 +83,7 @@ function createState({ options }: Driver): State {
   };
 }
 
-function* begin(run: Run): Steps<void> {
+function* begin(run: Run): TaskSteps<void> {
   const { ctx, state } = run;
   const { lambda, finished } = ctx.options;
   if (state.start.hasWeights) yield* copyInitialModel(ctx);
@@ -94,7 +94,7 @@ function* begin(run: Run): Steps<void> {
   yield* startProblem(run);
 }
 
-function* takeStep(run: Run, certificate: Certificate): Steps<void> {
+function* takeStep(run: Run, certificate: Certificate): TaskSteps<void> {
   const { ctx, state, point } = run;
   const { progress } = state;
   const predicted = ctx.shape.hasL1
@@ -132,7 +132,7 @@ function* takeStep(run: Run, certificate: Certificate): Steps<void> {
 }
 
 /** Rounds the weights and records their result. Returns false if they need more iterations after all. */
-function* finishProblem(run: Run, { gap }: Certificate, isFinal: boolean): Steps<boolean> {
+function* finishProblem(run: Run, { gap }: Certificate, isFinal: boolean): TaskSteps<boolean> {
   const { ctx, state } = run;
   const lowerBound = run.point.objective - gap;
   const nonzeros = yield* roundWeights(run);
@@ -157,7 +157,7 @@ function* finishProblem(run: Run, { gap }: Certificate, isFinal: boolean): Steps
 }
 
 /** One Newton iteration, or the end of a problem. Returns true after the last. */
-function* runPass(run: Run): Steps<boolean> {
+function* runPass(run: Run): TaskSteps<boolean> {
   const { ctx, state } = run;
   const { options, shape } = ctx;
   const { progress, passes: iteration, products } = state;

@@ -8,7 +8,7 @@ import { createPrng } from '../../../../base/prng.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import { viewArray } from '../../../../engine/memory/arrays.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { axpy, clear, copy, dot } from '../../../core/solver/vectors.ts';
 import { solveBlock } from '../../shared/block.ts';
 import { multiply, runConjugateGradients } from './conjugate-gradients.ts';
@@ -59,7 +59,7 @@ const planGram = (run: Run, features: number) => ({
 });
 
 /** Solves in variables that are centred and have unit curvature. */
-function* solveOnGram(run: Run, features: readonly number[]): Steps<void> {
+function* solveOnGram(run: Run, features: readonly number[]): TaskSteps<void> {
   const { ctx } = run;
   const { gram, subproblem } = ctx.buffers;
   const { weights, product: centred, direction } = vectors.view(ctx);
@@ -98,7 +98,7 @@ function* solveOnGram(run: Run, features: readonly number[]): Steps<void> {
 }
 
 /** Returns false if coordinate descent would cost too much. */
-function* solveWorkingSet(run: Run): Steps<boolean> {
+function* solveWorkingSet(run: Run): TaskSteps<boolean> {
   const { ctx } = run;
   const { progress } = run.state;
   const { cells, gradient, direction, means } = vectors.view(ctx);
@@ -162,7 +162,7 @@ const predictChange = vectors.reduce('predict', (ctx, shard, l1: number) => {
 });
 
 /** Weights that would change their sign stop at 0, and the others are solved for again. */
-function* solveOrthant(run: Run): Steps<void> {
+function* solveOrthant(run: Run): TaskSteps<void> {
   const { ctx } = run;
   const accuracy = Math.max(iterativeAccuracy, chooseAccuracy(run));
   const { l1 } = getPenalty(run);
@@ -182,7 +182,7 @@ function* solveOrthant(run: Run): Steps<void> {
 }
 
 /** Returns the first-order change of the objective by the direction. */
-export function* computeProximalDirection(run: Run): Steps<number> {
+export function* computeProximalDirection(run: Run): TaskSteps<number> {
   const { ctx, state } = run;
   const { progress, products } = state;
   const { l1 } = getPenalty(run);

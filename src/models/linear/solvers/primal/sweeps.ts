@@ -4,7 +4,7 @@
 import { sumBy } from '../../../../base/lists.ts';
 import { createPrng } from '../../../../base/prng.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
-import { defineState, type Steps } from '../../../core/solver/solver.ts';
+import { defineState, type TaskSteps } from '../../../core/solver/solver.ts';
 import { clear } from '../../../core/solver/vectors.ts';
 import { solver, vectors, type Driver } from './layout.ts';
 import { locateRow } from './row-state.ts';
@@ -27,7 +27,7 @@ const appendRows = solver.task('transpose', {}, (ctx, { index, scan }, writes: b
 const getColumns = defineState(() => ({ areBuilt: false }));
 
 /** A counting sort. */
-function* buildColumns(ctx: Driver): Steps<void> {
+function* buildColumns(ctx: Driver): TaskSteps<void> {
   const [{ sweepCursors, sweepStarts }, { columns }] = [ctx.buffers, ctx.shape];
   const cursors = clear(ctx, sweepCursors.subarray(0, ctx.partitions * columns));
   yield* appendRows(ctx, false);
@@ -110,7 +110,7 @@ export function* sweepColumns(
   run: Run,
   features: readonly number[],
   accuracy: number,
-): Steps<number> {
+): TaskSteps<number> {
   const { ctx } = run;
   if (!getColumns(ctx).areBuilt) yield* buildColumns(ctx);
   yield* gatherCurvatures(ctx);

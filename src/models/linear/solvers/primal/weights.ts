@@ -3,7 +3,7 @@ import { sumBy } from '../../../../base/lists.ts';
 import type { Range } from '../../../../base/ranges.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import { locateColumns } from '../../../core/solver/shards.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { axpy, clear, copy } from '../../../core/solver/vectors.ts';
 import { deflateWeights } from './deflation.ts';
 import { sliceCells, solver, vectors, type Driver } from './layout.ts';
@@ -100,7 +100,7 @@ const loadShards = solver.workerTask('load', {}, (ctx, _, problem: number) => {
 });
 
 /** Loads the current problem's initial weights, after `resetWeights`. */
-export function* loadWeights(run: Run): Steps<void> {
+export function* loadWeights(run: Run): TaskSteps<void> {
   const { ctx } = run;
   transferOwn(run, false);
   yield* vectors.flush(ctx);
@@ -121,7 +121,7 @@ const roundFeatures = vectors.reduce('round', (ctx, shard) => {
 });
 
 /** Rounds the weights to f32. The intercepts absorb the mean error of the scores. Returns the number of nonzeros. */
-export function* roundWeights({ ctx }: Run): Steps<number> {
+export function* roundWeights({ ctx }: Run): TaskSteps<number> {
   const { shifts, nonzeros } = yield* roundFeatures(ctx);
   const intercepts = vectors.intercepts(ctx, 'weights');
   intercepts.set(shifts.map((shift, k) => Math.fround(intercepts[k]! + shift)));
@@ -164,7 +164,7 @@ const storeShards = solver.workerTask('store', {}, (ctx, _, [range, problem]: [R
 });
 
 /** Writes the current problem's weights to `model`. */
-export function* storeWeights(run: Run): Steps<void> {
+export function* storeWeights(run: Run): TaskSteps<void> {
   const { ctx } = run;
   const { columns, classes, isSharded } = ctx.shape;
   transferOwn(run, true);

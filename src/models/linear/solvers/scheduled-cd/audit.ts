@@ -3,7 +3,7 @@
 // from the columns, not taken from the filter's cache.
 //
 //   a partition's record   Σ x of `count` variables │ Σ x² │ Σ x_j x_k, `count` for each of `newCount`
-import { defineState, type Steps } from '../../../core/solver/solver.ts';
+import { defineState, type TaskSteps } from '../../../core/solver/solver.ts';
 import { multiplyColumn } from '../../shared/column-products.ts';
 import { computeColumnDots } from '../../shared/columns.ts';
 import { phaseSolver, sendPartial, sumPartials, type Driver } from './layout.ts';
@@ -42,7 +42,7 @@ export function* auditPairs(
   ctx: Driver,
   picked: Int32Array,
   inFlight: readonly number[],
-): Steps<void> {
+): TaskSteps<void> {
   const list = [...picked, ...inFlight];
   const [count, newCount] = [list.length, picked.length];
   ctx.buffers.candidates.set(list);

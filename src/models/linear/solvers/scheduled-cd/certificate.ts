@@ -9,7 +9,7 @@
 // If l2 is 0, s shrinks θ until no |x_jᵀθ/n| is above l1. With an intercept, Σ θ must be 0. For the squared loss
 // centred columns are enough for that. For the logistic loss, b first moves to its optimum; then θ is scaled down in
 // the class with the larger sum, until both classes balance.
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import type { Problem } from './scheduler.ts';
 import { computeGradient, measureLoss, sumEntropy, type DualPoint } from './worker.ts';
 
@@ -20,7 +20,7 @@ const maxNewtonSteps = 30;
 const balanceTolerance = 1e-12;
 
 /** Measures the loss at the current offset. The workers first apply the changes that they have not received yet. */
-function* measure(problem: Problem): Steps<readonly number[]> {
+function* measure(problem: Problem): TaskSteps<readonly number[]> {
   const { delivered: from, ended: to, offset: t } = problem;
   const { sums } = yield* measureLoss(problem.ctx, { t, s0: 1, s1: 1, from, to });
   problem.delivered = to;
@@ -28,7 +28,7 @@ function* measure(problem: Problem): Steps<readonly number[]> {
 }
 
 /** Moves the intercept to its optimum. Returns the loss, and a factor for each class that makes the duals add up to 0. */
-function* balanceDuals(problem: Problem): Steps<DualPoint & { readonly loss: number }> {
+function* balanceDuals(problem: Problem): TaskSteps<DualPoint & { readonly loss: number }> {
   let sums = yield* measure(problem);
   if (!problem.ctx.options.fitIntercept) return { loss: sums[0]!, t: problem.offset, s0: 1, s1: 1 };
   const n = problem.shape.rows;
@@ -46,7 +46,7 @@ function* balanceDuals(problem: Problem): Steps<DualPoint & { readonly loss: num
 }
 
 /** Writes the gradient of all variables, not divided by n, to its buffer. Returns the largest absolute value. */
-function* computeFullGradient(problem: Problem, at: DualPoint, slopes: number): Steps<number> {
+function* computeFullGradient(problem: Problem, at: DualPoint, slopes: number): TaskSteps<number> {
   const { ctx, shape } = problem;
   yield* computeGradient(ctx, at);
   const { variables } = shape;
@@ -76,7 +76,7 @@ function listDualScales({ l1, l2 }: Problem, largest: number): readonly number[]
   return feasible < 1 && l1 > 0 ? [1, feasible] : [1];
 }
 
-function* squareCertificate(problem: Problem): Steps<Certificate> {
+function* squareCertificate(problem: Problem): TaskSteps<Certificate> {
   const n = problem.shape.rows;
   const [loss = 0, , products = 0] = yield* measure(problem);
   const at = { t: problem.offset, s0: 1, s1: 1 };
@@ -87,7 +87,7 @@ function* squareCertificate(problem: Problem): Steps<Certificate> {
   return { objective: loss / n + computePenalty(problem), dual: Math.max(...duals) };
 }
 
-function* logisticCertificate(problem: Problem): Steps<Certificate> {
+function* logisticCertificate(problem: Problem): TaskSteps<Certificate> {
   const n = problem.shape.rows;
   const { loss, ...at } = yield* balanceDuals(problem);
   const largest = yield* computeFullGradient(problem, at, 0);
@@ -99,7 +99,7 @@ function* logisticCertificate(problem: Problem): Steps<Certificate> {
   return { objective: loss / n + computePenalty(problem), dual };
 }
 
-export function* certify(problem: Problem): Steps<Certificate> {
+export function* certify(problem: Problem): TaskSteps<Certificate> {
   const { loss } = problem.ctx.options;
   return yield* loss === 'square' ? squareCertificate(problem) : logisticCertificate(problem);
 }

@@ -1,7 +1,7 @@
 // A whole run of coordinate descent by phases: it measures columns and rows, sets the values of λ, and solves for one
 // after the other, each from the solution of the previous one.
 import { assert } from '../../../../base/assert.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import type { InitialWeights } from '../../../core/warm-start/warm-start-checks.ts';
 import { listLambdas } from '../../shared/lambdas.ts';
 import { certify } from './certificate.ts';
@@ -25,7 +25,7 @@ function writeClassWeights(problem: Problem, sum: number): void {
 }
 
 /** Measures the mean and the scale of each column, and the curvature along each variable. */
-function* measureColumns(problem: Problem): Steps<void> {
+function* measureColumns(problem: Problem): TaskSteps<void> {
   const { ctx, means, inverses, curvatures, shape } = problem;
   const { loss, fitIntercept, standardize } = ctx.options;
   const weighted = isWeighted(ctx.options);
@@ -50,7 +50,7 @@ function* measureColumns(problem: Problem): Steps<void> {
 }
 
 /** Returns the values of λ, the largest first. If no λ is given, they follow from the gradient at w = 0. */
-function* planLambdas(problem: Problem): Steps<Float64Array> {
+function* planLambdas(problem: Problem): TaskSteps<Float64Array> {
   const { ctx } = problem;
   const { l1Ratio, lambda } = ctx.options;
   if (lambda !== undefined) return Float64Array.of(lambda);
@@ -63,7 +63,10 @@ function* planLambdas(problem: Problem): Steps<Float64Array> {
 }
 
 /** Starts from the weights of a trained model instead of 0. */
-function* loadWarmStart(solve: SolverState, { weights, intercept }: InitialWeights): Steps<void> {
+function* loadWarmStart(
+  solve: SolverState,
+  { weights, intercept }: InitialWeights,
+): TaskSteps<void> {
   const { problem } = solve;
   const { ctx, shape, means, inverses, curvatures } = problem;
   const { f32 } = ctx.arena;
@@ -96,7 +99,7 @@ function finish({ problem, counts, correlations, ...solve }: SolverState, lambda
   });
 }
 
-export function* solvePhases(ctx: Driver): Steps<void> {
+export function* solvePhases(ctx: Driver): TaskSteps<void> {
   const problem = createProblem(ctx);
   yield* measureColumns(problem);
   const lambdas = yield* planLambdas(problem);

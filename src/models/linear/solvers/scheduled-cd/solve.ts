@@ -17,7 +17,7 @@ import {
 import { auditPairs } from './audit.ts';
 import { certify } from './certificate.ts';
 import { advance, createFilter, drain, type Descent } from '../../../core/parallel/descent.ts';
-import type { Steps, TaskCall } from '../../../core/solver/solver.ts';
+import type { TaskSteps, TaskCall } from '../../../core/solver/solver.ts';
 import { sumPartials, trace, maxTraceRows, viewPhase } from './layout.ts';
 import type { Problem } from './scheduler.ts';
 import { computeProducts, pushPhase, resetScores } from './worker.ts';
@@ -88,7 +88,7 @@ function* recordMoments(
   problem: Problem,
   correlations: Correlations,
   list: Int32Array,
-): Steps<void> {
+): TaskSteps<void> {
   const { ctx, means } = problem;
   const count = list.length;
   const newCount = correlations.newOf(list);
@@ -192,7 +192,7 @@ function increaseDamping(problem: Problem, times: number): boolean {
 }
 
 /** Starts again from w = 0, since a diverged run leaves large rounding errors in the scores. */
-function* restart(solver: SolverState): Steps<void> {
+function* restart(solver: SolverState): TaskSteps<void> {
   const { problem, flights } = solver;
   const { ctx } = problem;
   flights.splice(0).forEach(({ phase }) => ctx.ended(phase.number));
@@ -207,7 +207,7 @@ function* restart(solver: SolverState): Steps<void> {
 const maxGrowth = 2;
 
 /** Measures the current point with a certificate. Returns true if the run is to end. */
-function* checkConvergence(solver: SolverState): Steps<boolean> {
+function* checkConvergence(solver: SolverState): TaskSteps<boolean> {
   const { problem, counts } = solver;
   const { ctx } = problem;
   const { tol, relativeTo, schedule, damping } = ctx.options;
@@ -250,7 +250,7 @@ function saveIfBest(solver: SolverState, objective: number): void {
 }
 
 /** Solves for one λ, from the current weights, in at most `passes` passes. */
-export function* solveLambda(solver: SolverState, lambda: number): Steps<void> {
+export function* solveLambda(solver: SolverState, lambda: number): TaskSteps<void> {
   const { problem, counts } = solver;
   const { maxIter, certifyEvery, l1Ratio } = problem.ctx.options;
   const { variables } = problem.shape;

@@ -1,7 +1,7 @@
 // How the lasso's schedule moves to a new point: it sends the changes of β to the workers, which update their residuals
 // and multiply them with the columns. The sums of these products give the gradient.
 import { callKernel } from '../../../core/solver/buffers.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import {
   cell,
   columnVectors,
@@ -51,7 +51,7 @@ function computeCorrelations({ ctx, n }: SolverState, survivors: Survivors): voi
 export function* updateGradient(
   solver: SolverState,
   { changes, shift, survivors }: Changes & { readonly survivors: Survivors },
-): Steps<void> {
+): TaskSteps<void> {
   yield* sumGradient(solver.ctx, { changes, shift, survivors });
   computeCorrelations(solver, survivors);
 }
@@ -61,7 +61,7 @@ export function* moveActiveVariables(
   solver: SolverState,
   next: Float64Array,
   isNew: boolean,
-): Steps<void> {
+): TaskSteps<void> {
   const { ctx } = solver;
   const changes = recordChanges(
     ctx,

@@ -1,6 +1,6 @@
 // Extends the Gram matrix of the working set. The workers of a host divide its rows among them (shared/gram.ts).
 import type { Range } from '../../../../base/ranges.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import type { DiskColumns } from '../../shared/column-file.ts';
 import {
   addressEntryBytes,
@@ -106,7 +106,7 @@ const multiplySlots = lassoSolver.workerTask(
 );
 
 /** Computes the products of the new slots' columns with the columns of all slots. */
-export function* extendGram(ctx: Driver, slots: Omit<GramCall, 'batch'>): Steps<void> {
+export function* extendGram(ctx: Driver, slots: Omit<GramCall, 'batch'>): TaskSteps<void> {
   const { shape, buffers } = ctx;
   const { base, count } = slots;
   const preparation =

@@ -5,7 +5,7 @@ import { msg } from '../../../../base/message.ts';
 import type { Parts } from '../../../../engine/program/pass-state.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
-import type { Steps, TaskCall } from '../../../core/solver/solver.ts';
+import type { TaskSteps, TaskCall } from '../../../core/solver/solver.ts';
 import { crossValidate, findBestLambdas, hasParallelFolds } from '../../lasso/folds.ts';
 import { listLambdas } from '../../shared/lambdas.ts';
 import { recordChanges, updateGradient } from './gradient.ts';
@@ -37,7 +37,7 @@ type State = {
 /** A path starts from 0, so only a single λ starts from given coefficients. */
 const findWarmStart = ({ from, path }: LassoOptions) => (path === 0 ? from : undefined);
 
-export function* solveAll(ctx: Driver): Steps<void> {
+export function* solveAll(ctx: Driver): TaskSteps<void> {
   const { results } = ctx.buffers;
   yield* buildPartitions(ctx);
   // A warm start needs the gradient at 0 only to derive λ from it.
@@ -76,7 +76,7 @@ function setLambdas(ctx: Driver, lambdas: Float64Array): number {
 }
 
 /** Starts from the coefficients of a trained model instead of 0. `weights`: address of an f32 for each column. */
-function* loadWarmStart(solver: SolverState, weights: number): Steps<void> {
+function* loadWarmStart(solver: SolverState, weights: number): TaskSteps<void> {
   const { ctx } = solver;
   const { f32 } = ctx.arena;
   const [list, next] = [ctx.buffers.violators, ctx.buffers.priorities];
@@ -94,7 +94,7 @@ function* loadWarmStart(solver: SolverState, weights: number): Steps<void> {
   yield* updateGradient(solver, { ...step, survivors: 'all' });
 }
 
-function* begin(solver: SolverState, lambdaMax: number): Steps<State> {
+function* begin(solver: SolverState, lambdaMax: number): TaskSteps<State> {
   const { ctx } = solver;
   const { results } = ctx.buffers;
   const { folds } = ctx.options;
@@ -112,7 +112,7 @@ function* begin(solver: SolverState, lambdaMax: number): Steps<State> {
 function* chooseLambda(
   solver: SolverState,
   { state, lambdaMax }: { readonly state: State; readonly lambdaMax: number },
-): Steps<void> {
+): TaskSteps<void> {
   const { ctx } = solver;
   const { options } = ctx;
   yield* crossValidate(ctx, 0);
@@ -129,7 +129,7 @@ function* chooseLambda(
 }
 
 /** Solves the next λ. Returns true if it was the last one. */
-function* solveNext(solver: SolverState, state: State): Steps<boolean> {
+function* solveNext(solver: SolverState, state: State): TaskSteps<boolean> {
   const { ctx } = solver;
   const { results } = ctx.buffers;
   const values = results[result.count]!;

@@ -15,7 +15,7 @@ import {
   type OwlQn,
 } from '../../../core/optimizers/lbfgs.ts';
 import { allocateArray, callKernel, f64 } from '../../../core/solver/buffers.ts';
-import { defineState, type Steps } from '../../../core/solver/solver.ts';
+import { defineState, type TaskSteps } from '../../../core/solver/solver.ts';
 import { axpy, copy, dot } from '../../../core/solver/vectors.ts';
 import { moveActiveVariables, recordChanges } from './gradient.ts';
 import { survivorVectors, type Driver, type Survivors } from './layout.ts';
@@ -126,7 +126,10 @@ function searchLine(
 }
 
 /** Iterates on the active variables. Returns the changes that the residuals still lack. Overwrites `survivors`. */
-export function* takeQuasiNewtonStep(solver: SolverState, task: QuasiNewtonTask): Steps<Changes> {
+export function* takeQuasiNewtonStep(
+  solver: SolverState,
+  task: QuasiNewtonTask,
+): TaskSteps<Changes> {
   const { ctx } = solver;
   const count = selectActiveSet(ctx, task);
   const vectors = createOwlQn(count, historyLength, getAllocator(ctx));

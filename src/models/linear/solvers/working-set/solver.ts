@@ -16,7 +16,7 @@
 // directions.
 import type { PathPoint } from '../../../core/options/options.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { clear } from '../../../core/solver/vectors.ts';
 import { createVariableSelector, type VariableSelector } from '../../lasso/variable-selector.ts';
 import { solveBlock } from '../../shared/block.ts';
@@ -69,7 +69,7 @@ export function* startSolver(
   ctx: Driver,
   fold: number,
   survivors: Survivors = 'all',
-): Steps<SolverState> {
+): TaskSteps<SolverState> {
   const { fitIntercept, standardize } = ctx.options;
   const { columns } = ctx.shape;
   const { totals, scales, u, slotOf } = ctx.buffers;
@@ -258,7 +258,7 @@ export function* solveLambda(
   lambda: number,
   target: number,
   onProgress?: ProgressCallback,
-): Steps<LambdaSolution> {
+): TaskSteps<LambdaSolution> {
   const { ctx } = solver;
   const { l1Ratio, maxIter: maxPasses } = ctx.options;
   solver.selector = createSelector(ctx);

@@ -5,7 +5,7 @@
 //   they take more, or are forecast to    ─▶ quasi-Newton steps on the columns take over (quasi-newton.ts)
 import { assert } from '../../../../base/assert.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { maxNewGramSlots } from '../../shared/gram.ts';
 import { extendGram } from './gram.ts';
 import { survivorVectors, type Driver } from './layout.ts';
@@ -23,7 +23,7 @@ const growth = { fraction: 1 / 2, min: 128 } as const;
 const maxSupportFraction = 0.5;
 
 /** Gives slots to the picked variables, and computes their second moments. */
-function* append(solver: SolverState, picked: Int32Array): Steps<void> {
+function* append(solver: SolverState, picked: Int32Array): TaskSteps<void> {
   const { ctx, n } = solver;
   const { slots } = ctx.shape;
   for (let done = 0; done < picked.length; done += maxNewGramSlots) {
@@ -97,7 +97,7 @@ export function* growWorkingSet(
     readonly maxUpdates: number;
     readonly forecastSupport: (candidates: Candidates) => number;
   },
-): Steps<void> {
+): TaskSteps<void> {
   const { ctx, selector } = solver;
   const { survivors, nonzeros } = from;
   const { slots } = ctx.shape;
