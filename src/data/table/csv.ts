@@ -103,13 +103,21 @@ async function loadPlain(session: Session, probes: Probes, baseOptions: SamplesO
   return undefined;
 }
 
+/** `columns` lists the features. Weights and offsets are none, but are read as features before they are taken out. */
+function addRowColumns(options: SamplesOptions): SamplesOptions {
+  const { table, rowColumns = {} } = options;
+  if (!Array.isArray(table?.columns) || table.columns.length === 0) return options;
+  const columns = [...(table.columns as string[]), ...Object.values(rowColumns)];
+  return { ...options, table: { ...table, columns } };
+}
+
 export async function loadCsv(
   session: Session,
   probes: Probes,
   given: SamplesOptions,
 ): Promise<LoadedSamples> {
   const [first] = probes;
-  const options = omitAbsentColumns(session, first, narrowTemplate(first, given));
+  const options = omitAbsentColumns(session, first, narrowTemplate(first, addRowColumns(given)));
   const { like } = options;
   requireSameColumns(probes);
   if (like !== undefined && like.schema === undefined) {
