@@ -5,6 +5,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { findColumn } from '../../../engine/dataset/rows/columns.ts';
 import type { Options } from './options.ts';
 import type { BoostOptions } from './worker-group.ts';
+import { readPositiveClass } from '../../metrics/positive-class.ts';
 
 /** @throws ERR_CONFIG */
 export function resolveMonotone(
@@ -16,8 +17,14 @@ export function resolveMonotone(
     const rule = msg`--monotone-constraints supports regression and binary classification`;
     throw new SystemError('ERR_CONFIG', msg`${rule}, the data has ${data.classes.length} classes`);
   }
+  // A constraint is about the positive class, and the trees add up to the log odds of the second.
+  const isReversed = readPositiveClass(data) === 0;
   return monotoneConstraints.signs.map(
-    ([name, sign]) => [findColumn(data, name, 'monotone-constraints'), sign] as const,
+    ([name, sign]) =>
+      [
+        findColumn(data, name, 'monotone-constraints'),
+        isReversed ? (-sign as typeof sign) : sign,
+      ] as const,
   );
 }
 
