@@ -77,11 +77,20 @@ function extractIds({ facts, tensors }: SavedModelParts['ratings']): Variants['r
 
 type WeightFacts = Pick<Samples, 'schema' | 'weightColumn'> & {
   readonly exposure?: number;
+  readonly combiner?: unknown;
   readonly targets?: readonly { readonly facts: WeightFacts }[];
 };
 
 /** The index of the weight column. Earlier releases marked it only in the schema, as a number that files may lack. */
-export function findWeightColumn({ schema, exposure, targets, weightColumn }: WeightFacts) {
+export function findWeightColumn({
+  schema,
+  exposure,
+  targets,
+  weightColumn,
+  combiner,
+}: WeightFacts) {
+  // Such a number of an ensemble is the exposure of a member.
+  if (combiner !== undefined) return weightColumn;
   const exposed = exposure ?? targets?.[0]?.facts.exposure;
   const column = schema?.features.find(
     ({ kind, aside, to }) => kind === 'number' && aside === true && to !== exposed,

@@ -13,8 +13,9 @@ import {
   type Prediction,
   type RowInput,
   type SavedModel,
+  type RowOptions,
 } from './row-model.ts';
-import { createEncoder, type MemberRowModel } from './samples.ts';
+import { createEncoder, type MemberRowModel, readMargins } from './samples.ts';
 
 function openMember(
   saved: SavedModel,
@@ -27,29 +28,34 @@ function openMember(
   const facts = { ...saved.facts, labels, labelType: undefined, schema: undefined };
   const model = openModel({ ...saved, facts, isMember: true }, openers) as MemberRowModel;
   if (needs.has('codes')) return (x) => ({ value: NaN, codes: model.predict(x) as number[] });
-  return (x) => ({
-    value: needs.has('prediction') ? (model.predict(x) as number) : NaN,
-    probabilities: needs.has('probabilities') ? model.predictProba(x) : undefined,
-    scores: needs.has('scores') ? model.score!(x) : undefined,
+  return (x, offsets) => ({
+    value: needs.has('prediction') ? (model.predict(x, offsets) as number) : NaN,
+    probabilities: needs.has('probabilities') ? model.predictProba(x, offsets) : undefined,
+    scores: needs.has('scores') ? model.score!(x, offsets) : undefined,
   });
 }
 
 export function openEnsemble(saved: SavedModel, openers: ModelOpeners): RowModel {
   const facts = saved.facts as EnsembleFacts;
-  const compute = createEnsemblePredictor(saved, (member, needs) =>
+  const combine = createEnsemblePredictor(saved, (member, needs) =>
     openMember(member, needs, openers),
   );
   const encode = createEncoder(facts, true);
+  const compute = (row: RowInput, options: unknown) => {
+    const x = encode(row);
+    readMargins(facts, x, options);
+    return combine(x, options as RowOptions);
+  };
   const classes = readClassLabels(facts) as readonly Prediction[];
   const [isDate, reason] = [predictsDates(facts), explainNoProbabilities(facts)];
-  const predictProba = (row: RowInput) =>
+  const predictProba = (row: RowInput, options?: unknown) =>
     reason === undefined
-      ? Array.from(compute(encode(row)).probabilities!)
+      ? Array.from(compute(row, options).probabilities!)
       : throwConfigError(`the ensemble has no probabilities: ${reason}`);
   return {
     classes,
-    predict(row) {
-      const { value } = compute(encode(row));
+    predict(row, options) {
+      const { value } = compute(row, options);
       return classes.length > 0 ? classes[value]! : isDate ? formatDay(value) : value;
     },
     predictProba: classes.length > 0 ? predictProba : throwNoClasses,

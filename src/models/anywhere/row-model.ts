@@ -44,6 +44,8 @@ export type RowInput = object | string;
 export type RowOptions = {
   /** The row's base margin, for a model that was fitted with a list of them. With more than two classes, one for each. */
   readonly baseMargin?: number | ArrayLike<number> | undefined;
+  /** The row's exposure, for a model that was fitted with a list of them. Default: 1. */
+  readonly exposure?: number | undefined;
 };
 
 /** A number is ignored: it is the index that `rows.map(model.predict)` passes. */

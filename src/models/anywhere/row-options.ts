@@ -6,9 +6,12 @@ function checkRowOptions(method: string, options: unknown): void {
   if (options === undefined || options === null || typeof options === 'number') return;
   const isObject = Object.prototype.toString.call(options) === '[object Object]';
   const unknown = isObject
-    ? Object.entries(options).find(([name, value]) => name !== 'baseMargin' && value !== undefined)
+    ? Object.entries(options).find(
+        ([name, value]) => !/^(baseMargin|exposure)$/.test(name) && value !== undefined,
+      )
     : [options];
-  if (unknown) throw configError(`the only option of ${method} is { baseMargin }`, unknown[0]);
+  if (unknown)
+    throw configError(`the only options of ${method} are { baseMargin, exposure }`, unknown[0]);
 }
 
 /** The model with methods that check their options, as do those of its targets. */

@@ -85,17 +85,24 @@ export function createEncoder(
 }
 
 /** A member of an ensemble also gives the scores of its classes. */
-export type MemberRowModel = RowModel & { readonly score?: Scorer };
+export type MemberRowModel = RowModel & { score?(row: RowInput, options: unknown): number[] };
 
 const keepRow = (row: RowInput) => row as ArrayLike<number>;
 
-/** The base margins of an encoded row, if the model has any. @throws ERR_CONFIG unless the model gets what it was fitted with */
+/** The base margins of an encoded row, if the model has any, or the logarithm of a given exposure. @throws ERR_CONFIG unless the model gets what it was fitted with */
 export function readMargins(
-  { baseMargin: saved }: SharedFacts,
+  { baseMargin: saved, exposure: at = 0 }: SharedFacts,
   x: ArrayLike<number>,
   options: unknown,
 ): number[] | undefined {
-  const given = (options as RowOptions | undefined)?.baseMargin;
+  const { baseMargin: given, exposure } = (options ?? {}) as RowOptions;
+  if (exposure !== undefined) {
+    if (at < 0 && exposure > 0 && given === undefined) return [Math.log(exposure)];
+    throw configError(
+      'exposure is a positive number, for a model that was fitted with a list',
+      exposure,
+    );
+  }
   const isGiven = saved !== undefined && saved.column === undefined;
   if (!isGiven && given !== undefined)
     throw configError('baseMargin is for a model that was fitted with a list of them', given);
@@ -104,7 +111,8 @@ export function readMargins(
   const margins = isGiven
     ? Array.from(given && typeof given === 'object' ? given : [given!])
     : [column!].flat().map((at) => x[at]!);
-  if (margins.length === width && margins.every(Number.isFinite)) return margins;
+  if (margins.length === width && margins.every(Number.isFinite))
+    return saved.isNegated ? [-margins[0]!] : margins;
   const place = isGiven ? 'the option baseMargin' : `the column "${name}"`;
   const needed = width > 1 ? `${width} numbers` : 'a number';
   throw configError(
@@ -175,7 +183,7 @@ export const scoreModelOpener =
     return {
       classes,
       predictProba,
-      ...(saved.isMember && { score }),
+      ...(saved.isMember && { score: scoreRow }),
       predict(row, options) {
         if (point !== undefined)
           return classes[applyThreshold(names, predictProba(row, options), point)[0]!]!;

@@ -16,6 +16,7 @@ import {
   type ModelWith,
   type StoredMember,
 } from './stored.ts';
+import { findListedOffset } from '../core/model/facts.ts';
 
 /** `trained` has the schema of its table attached, and may lack some classes. */
 export type Member<T = Tensor> = MemberRole & { readonly trained: ModelWith<T> };
@@ -105,12 +106,17 @@ export function assembleEnsemble<T extends { readonly name: string } = Tensor>({
       'the ensemble has the classes of its members',
     );
   }
+  const { exposure, baseMargin } = members.find((one) => findListedOffset(one.facts))?.facts ?? {};
   const facts: EnsembleFacts = {
     ...(columns ?? describeSharedColumns(members, classes.length)),
     ...(members.some(({ facts }) => facts.hasRemainders) && { hasRemainders: true }),
     task: classes.length > 0 ? 'classification' : 'regression',
     classes,
     ...omitUndefined({ positiveClass }),
+    ...omitUndefined({
+      exposure,
+      baseMargin: baseMargin && omitUndefined({ width: baseMargin.width }),
+    }),
     combiner,
     members,
   };

@@ -64,7 +64,7 @@ function mergeFeature(uses: readonly MemberFeature[]): FeatureColumn {
     name,
     at,
     to: 0,
-    ...(all.every(({ aside }) => aside) && { aside: true as const }),
+    ...(all.every(({ aside }) => aside) && { aside: all[0]!.aside! }),
     ...(all.some(({ ragged }) => ragged) && { ragged: true as const }),
   };
   if (hasCategories(all[0]!)) {

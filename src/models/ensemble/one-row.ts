@@ -12,9 +12,11 @@ import {
   type ModelWith,
   type OutputKind,
 } from './stored.ts';
+import { findListedOffset } from '../core/model/facts.ts';
+import type { RowOptions } from '../anywhere/row-model.ts';
 
 /** Computes the outputs of a model from the numbers of a row. */
-export type OutputFunction = (x: ArrayLike<number>) => RowOutput;
+export type OutputFunction = (x: ArrayLike<number>, offsets?: RowOptions) => RowOutput;
 
 /** Opens a member that is a model of the registry. */
 type MemberOpener<T> = (saved: ModelWith<T>, needs: ReadonlySet<OutputKind>) => OutputFunction;
@@ -27,6 +29,13 @@ function listEntries(x: ArrayLike<number>, { scale, hasRemainders }: EnsembleFac
     values.push(hasRemainders ? x[j]! * scale : Math.fround(x[j]! * scale));
   }
   return { indices, values };
+}
+
+/** The offsets in the columns that bypass the transformer of a pipeline. */
+function readOffsets({ baseMargin, exposure = -1 }: EnsembleFacts, x: ArrayLike<number>) {
+  if (exposure >= 0) return { exposure: x[exposure]! > 0 ? x[exposure] : 1 };
+  const { column } = baseMargin ?? {};
+  return column === undefined ? undefined : { baseMargin: [column].flat().map((at) => x[at]!) };
 }
 
 export function createEnsemblePredictor<T extends { readonly name: string }>(
@@ -42,23 +51,29 @@ export function createEnsemblePredictor<T extends { readonly name: string }>(
     if (own.size === 0) return undefined;
     // The shared row is scaled already.
     const model = { ...stored, facts: { ...stored.facts, scale: 1 } };
-    const compute = isEnsemble(model)
+    const compute: OutputFunction = isEnsemble(model)
       ? createEnsemblePredictor(model, open, own.has('scores'))
       : (plainMembers[model.model]?.(model.facts) ?? open(model, own));
     const x = new (member.facts.hasRemainders ? Float64Array : Float32Array)(member.facts.features);
     const encode = createMemberEncoder(facts, member, (column, value) => (x[column] = value));
-    return { x, encode, compute, readInputs: createInputReader(facts, member) };
+    return {
+      x,
+      encode,
+      compute,
+      readInputs: createInputReader(facts, member),
+      listed: findListedOffset(member.facts),
+    };
   });
   const combine = createCombiner(facts);
-  return (row) => {
-    const entries = listEntries(row, facts);
+  return (row, given) => {
+    const [entries, offsets] = [listEntries(row, facts), readOffsets(facts, row) ?? given];
     const outputs: RowOutput[] = [];
     const readOutput = (m: number) => outputs[m]!;
     for (const [m, member] of members.entries()) {
       if (member === undefined) continue;
       member.x.fill(0);
       member.encode(entries, member.readInputs(readOutput));
-      outputs[m] = member.compute(member.x);
+      outputs[m] = member.compute(member.x, member.listed ? offsets : undefined);
     }
     const output = combine(readOutput);
     if (point === undefined) return output;

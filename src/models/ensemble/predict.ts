@@ -31,6 +31,12 @@ import {
   type StoredMember,
 } from './stored.ts';
 import { isInFamily } from '../traits/families.ts';
+import { findListedOffset } from '../core/model/facts.ts';
+import { loadBaseMargins } from '../core/prepare/base-margin.ts';
+import { readExposures } from '../core/prepare/row-columns.ts';
+import { viewRecord } from '../core/solver/buffers.ts';
+import { allocateRowValues } from '../../engine/dataset/rows/row-values.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
 
 /** `findModel`: that of the registry, which imports this file. */
 export type EnsembleContext = {
@@ -49,11 +55,15 @@ type MemberResult = {
 /** Maximum cells of a member's dense rows in one part. */
 const PART_CELLS = 2 ** 24;
 
-function mapRows<T>({ host, signal }: Session, data: Samples, compute: (row: SampleRow) => T) {
+function mapRows<T>(
+  { host, signal }: Session,
+  data: Samples,
+  compute: (row: SampleRow, i: number) => T,
+) {
   const rows = sampleRows(host.arena, data, { first: 0, last: data.rows })[Symbol.iterator]();
   // A row may visit every parameter of a model.
-  const steps = mapInSteps(data.rows, STEP_NUMBERS / 16, () =>
-    compute(rows.next().value as SampleRow),
+  const steps = mapInSteps(data.rows, STEP_NUMBERS / 16, (i) =>
+    compute(rows.next().value as SampleRow, i),
   );
   return runCooperatively(steps, signal);
 }
@@ -68,7 +78,11 @@ async function computeScores(session: Session, trained: TrainedModel<SampleFacts
     values: copyTensor(session.host.arena, tensor),
   }));
   const score = createMarginScorer({ ...trained, tensors })!;
-  return mapRows(session, data, (row) => complete(score(row)));
+  const { baseMargin } = trained.facts;
+  const margins = baseMargin && (await loadBaseMargins(session.host.arena, data, baseMargin));
+  return mapRows(session, data, (row, i) =>
+    complete(score(row, margins && viewRecord(margins, i, baseMargin.width ?? 1))),
+  );
 }
 
 async function predictMember(
@@ -131,6 +145,17 @@ async function encodeMember(
   return { ...(await runCooperatively(steps, signal)), classes };
 }
 
+/** The offsets for the members that take a list: those of the rows, or of the columns that bypass a transformer. */
+async function loadOffsets(arena: Arena, data: Samples, { baseMargin, exposure }: EnsembleFacts) {
+  const exposures = exposure === undefined ? undefined : readExposures(arena, data, exposure);
+  const values = baseMargin
+    ? await loadBaseMargins(arena, data, baseMargin)
+    : exposures && Float64Array.from(exposures, Math.log);
+  return (
+    values && { offsets: allocateRowValues(arena, values), offsetWidth: baseMargin?.width ?? 1 }
+  );
+}
+
 /** The outputs of the members that `needs` asks for. */
 async function predictMembers(
   context: EnsembleContext,
@@ -145,8 +170,14 @@ async function predictMembers(
     if (needs[m]!.size === 0) continue;
     const mark = arena.mark();
     const member = facts.members[m]!;
-    const rows = await encodeMember(context.session, { facts, member }, data, results);
-    results[m] = await predictMember(context, model, rows, needs[m]!);
+    const { offsets: _, ...rows } = await encodeMember(
+      context.session,
+      { facts, member },
+      data,
+      results,
+    );
+    const offsets = findListedOffset(member.facts) && (await loadOffsets(arena, data, facts));
+    results[m] = await predictMember(context, model, { ...rows, ...offsets }, needs[m]!);
     arena.release(mark);
   }
   return results;

@@ -10,7 +10,7 @@ import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 import { downgradeFacts, upgradeFacts } from '../../base/stored-names/facts.ts';
-import type { AnyFacts } from '../core/model/facts.ts';
+import { type AnyFacts, findListedOffset } from '../core/model/facts.ts';
 import type { EnsembleFacts } from '../ensemble/stored.ts';
 
 /** Facts of the preprocessing that a reader of format 3 would ignore, and then predict wrongly. */
@@ -64,14 +64,16 @@ const needsFormat8 = ({
   program === undefined;
 
 /**
- * True if a reader of format 8 would clip a stack's log odds at another probability, ignore a range factor or remainders, or
- * find no date to count days from.
+ * True if a reader of format 8 would clip a stack's log odds at another probability, ignore a range factor, remainders or the
+ * sign of a margin, lose the offsets of a list or a member, or find no date to count days from.
  */
 function needsFormat9(facts: AnyFacts): boolean {
   if (facts.program !== undefined) return false;
   const members = facts['combiner'] === undefined ? [] : (facts as EnsembleFacts).members;
   return (
     (facts['rangeFactor'] ?? facts['hasRangeFactors'] ?? facts.hasRemainders) !== undefined ||
+    (facts.baseMargin?.isNegated ?? findListedOffset(facts) === 'exposure') ||
+    members.some((member) => (member.facts.baseMargin ?? member.facts.exposure) !== undefined) ||
     (facts.schema?.named === false &&
       facts.schema.features.some(({ part }) => part?.of === 'days' && part.since !== '')) ||
     members.some(({ inputs }) => inputs?.some((input) => 'minProbability' in input)) ||

@@ -273,29 +273,27 @@ test('a fold with one class to train on predicts it, whatever the margins', asyn
   assert.equal(await library.crossValScore(new LogisticRegression(options), X, classes, call), [0]);
 });
 
-test('ensembles refuse margins, however they arrive', async () => {
-  const [rows, member] = [toRows(classes), new LogisticRegression(options)];
+test('ensembles take margins, however they arrive', async () => {
+  const [rows, member] = [toRows(classes), new LogisticRegression({ ...options, C: 1e4 })];
   const named = member.clone({ baseMargin: 'm' });
   const scaled = library.makePipeline(new library.StandardScaler(), named);
-  const fitted = await member.fit(X, classes, { baseMargin });
   for (const create of [
-    (one: library.EnsembleMember) => new library.VotingClassifier([['one', one]]),
-    (one: library.EnsembleMember) => new library.StackingClassifier([['one', one]]),
-    (one: library.EnsembleMember) => new library.CalibratedClassifierCV(one),
-  ])
-    for (const call of [
-      () => create(member).fit(X, classes, { baseMargin }),
-      () => create(named).fit(rows, 'y'),
-      () => create(scaled).fit(rows, 'y'),
-      () => create(fitted).fit(X, classes),
-      () => library.crossValScore(create(member), X, classes, { baseMargin }),
-      () => library.crossValScore(create(member), rows, 'y', { baseMargin: 'm' }),
-      () =>
-        library
-          .makePipeline(new library.StandardScaler(), create(member))
-          .fit(rows, 'y', { baseMargin: 'm' }),
-    ])
-      assert.match(await captureRefusal(call), /ERR_CONFIG.*baseMargin/, String(call));
+    (one: library.EnsembleMember) =>
+      new library.VotingClassifier([['one', one]], { voting: 'soft' }),
+    (one: library.EnsembleMember) => new library.StackingClassifier([['one', one]], { cv: 2 }),
+    (one: library.EnsembleMember) => new library.CalibratedClassifierCV(one, { cv: 2 }),
+  ]) {
+    const listed = await create(member).fit(X, classes, { baseMargin });
+    const expected = (await listed.predictProba(X, { baseMargin })).flat();
+    assertClose(listed.predictProbaOne(X[0]!, { baseMargin: baseMargin[0] }), expected.slice(0, 2));
+    assert.match(await captureRefusal(() => listed.predict(X)), /ERR_CONFIG.*baseMargin/);
+    for (const one of [named, scaled]) {
+      const model = await create(one).fit(rows, 'y');
+      const probabilities = await model.predictProba(rows);
+      assertClose(probabilities.flat(), expected, 1e-3);
+      assertClose(model.predictProbaOne(rows[0]!), probabilities[0]!);
+    }
+  }
 });
 
 test.run();

@@ -13,7 +13,6 @@ import { collectOutputs, throwNoRows } from './held-out.ts';
 import { describeMember } from './member-models.ts';
 import { nameClasses } from './member-outputs.ts';
 import {
-  decisionKeys,
   ensembleKeys,
   foldKeys,
   type DecisionOptions,
@@ -26,12 +25,13 @@ import {
   isFrozen,
   iterateFolds,
   findTwoClasses,
-  readCountWeights,
   readTargets,
   type HeldOutFold,
   type TrainedMember,
   type Training,
+  createWeigher,
 } from './training.ts';
+import { thresholdOptionKeys } from '../options/threshold.ts';
 
 /** Options of `CalibratedClassifierCV`. */
 export type CalibratedClassifierCVOptions = EnsembleOptions &
@@ -97,18 +97,18 @@ async function calibrate(
     chooseCalibratedOutput(member.stored) ??
     throwConfigError('estimator must have predictProba or decisionFunction to be calibrated');
   const targets = await runCooperatively(readTargets(training), signal);
-  const weights = await readCountWeights(training);
+  const weigh = await createWeigher(training, true);
   /** Calibrates `model` on the outputs of the folds' models. Nothing if they hold out no row that counts. */
   const calibrateOn = async (model: object, folds: Parameters<typeof collectOutputs>[0]) => {
     const own = nameClasses(model, classes);
     const plan = { outputs: [{ output }], classes: own, targets, signal };
-    const { rows, columns } = await collectOutputs(folds, plan);
+    const { rows, columns, counts } = await collectOutputs(folds, plan);
     if (rows.length === 0) return [];
     const indices = classes.map((name) => own.indexOf(name));
     const fitting = fitCurves(method, {
       columns,
       targets: rows.map((row) => indices[targets[row]!] ?? -1),
-      weights: new Float64Array(rows).map((row) => weights?.[row] ?? 1),
+      weights: weigh({ rows, counts }) ?? new Float64Array(rows.length).fill(1),
     });
     const calibration = { output, curves: await runCooperatively(fitting, signal) };
     return [{ name: member.name, calibration, model, trained: describeFoldModel(model, member) }];
@@ -148,7 +148,7 @@ export const CalibratedClassifierCV: {
     method: true,
     ensemble: true,
     ...foldKeys,
-    ...decisionKeys,
+    ...thresholdOptionKeys,
     ...ensembleKeys,
   },
   slot: { name: 'estimator', createDefault: () => new LinearSVC() },

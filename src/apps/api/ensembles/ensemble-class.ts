@@ -4,17 +4,15 @@ import { omitUndefined } from '../../../base/optional-fields.ts';
 import { toThresholdSpec } from '../../../jobs/options/shared-fields.ts';
 import {
   ensembleName,
-  explainNoProbabilities,
   type Combiner,
+  type EnsembleFacts,
 } from '../../../models/ensemble/stored.ts';
-import { toOperatingPoint } from '../../../models/metrics/operating-point.ts';
 import { findModel } from '../../../models/registry.ts';
 import { withCallerStack } from '../caller-stack.ts';
-import { estimatorInfos } from '../estimators/estimator-info.ts';
+import { estimatorInfos, findNamedPositive } from '../estimators/estimator-info.ts';
 import { unfittedPrototype } from '../estimators/unfitted.ts';
 import { getEstimator, registerEstimator } from '../fitted/fitted-params.ts';
 import type { Fitted } from '../fitted/fitted.ts';
-import { refuseOffsets } from '../inputs/base-margins.ts';
 import { captureRowOptions } from '../inputs/capture-input.ts';
 import { createLabelMetadata, isLabelMatrix } from '../inputs/labels.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
@@ -56,6 +54,7 @@ import {
   type Training,
 } from './training.ts';
 import { pickMetadata } from '../inputs/row-metadata.ts';
+import { describeDecision } from './decision.ts';
 
 /** The members of a fitted ensemble, each with the model that the caller sees. */
 export type Combination = {
@@ -85,28 +84,6 @@ function mergeMetadata(spec: ParamSpec, params: EnsembleParams): MetadataOptions
   const merged = Object.assign({}, ...all.toReversed()) as MetadataOptions;
   const isShared = all.every((own) => own?.sampleWeight === merged.sampleWeight);
   return pickMetadata(merged, (role) => role !== 'sampleWeight' || isShared);
-}
-
-/** The positive class and its threshold. @throws ERR_CONFIG unless there are two classes, with probabilities for a threshold */
-function describeDecision({ facts }: Fitted, training: Training, params: ThresholdOptions) {
-  const { classes, members } = training;
-  const { label, threshold } = toThresholdSpec(params);
-  if ((label ?? threshold) !== undefined && classes.length !== 2)
-    throw configError('positive and threshold are for two classes', classes.length);
-  const given =
-    label ?? members.find(({ stored }) => stored.facts.positiveClass)?.stored.facts.positiveClass;
-  if (given === undefined || classes.length !== 2) return {};
-  const [positiveClass] = nameClasses({ classes: [given] }, classes) as [string];
-  if (!classes.includes(positiveClass))
-    throw configError(`positive must be ${classes.join(' or ')}`, given);
-  if (threshold === undefined) return { positiveClass };
-  const reason = explainNoProbabilities(facts);
-  if (reason)
-    throwConfigError(`threshold needs probabilities, and the ensemble has none: ${reason}`);
-  return {
-    positiveClass,
-    operatingPoint: toOperatingPoint(classes, { label: positiveClass, threshold }),
-  };
 }
 
 /** How the card records an estimator: it is restored from its fitted model. */
@@ -163,7 +140,7 @@ async function fitEnsemble(spec: AnySpec, fit: EnsembleFit, given: EnsembleParam
     facts: {
       ...ensemble.facts,
       ...createLabelMetadata(labels, classes),
-      ...describeDecision(ensemble, training, given as ThresholdOptions),
+      ...describeDecision(ensemble.facts as EnsembleFacts, training, given as ThresholdOptions),
     },
     training: { estimator: spec.name, given: describeParams(spec, given), ...ensemble.training },
   };
@@ -190,6 +167,7 @@ function describeEstimator(spec: AnySpec, params: EnsembleParams) {
     prefixes: parts.every(isKnown) ? [''] : [],
     metadata: mergeMetadata(spec, params),
     positiveOption: spec.task === 'classification' ? 'positive' : undefined,
+    positive: parts.map(([, part]) => findNamedPositive(part)).find((label) => label !== undefined),
     findOption(key: string) {
       const [owner, option] = splitKey(key);
       const part = parts.find(([name]) => name === owner)?.[1];
@@ -237,12 +215,12 @@ export function defineEnsemble<Params, Class>(typed: EnsembleSpec<Params>): Clas
       const given = omitUndefined(estimator.params) as EnsembleParams;
       const [[, call = {}], signal] = splitSignal([X, options] as const, this.params.signal);
       rejectUnknownOptions(`${spec.name}.fit`, call, metadataKeys);
-      refuseOffsets(spec.name, call);
       checkTarget(y);
       if (isLabelMatrix(y))
         throw configError(`y of ${spec.name} must have one value per row`, y[0]);
       const threads = given.threads ?? toThreadCount(given['nJobs'] as number | undefined);
-      const params = omitUndefined({ ...given, threads, signal }) as EnsembleParams;
+      const positive = findNamedPositive(estimator);
+      const params = omitUndefined({ ...given, threads, signal, positive }) as EnsembleParams;
       const fit = { estimator, task: spec.task, params, call: captureRowOptions(call) };
       const model = await withCallerStack(() =>
         withCapturedRows(estimator, { X, y, signal }, (rows, labels) =>

@@ -7,8 +7,12 @@ import { joinColumns } from './ensemble-model.ts';
 import { computeOutputColumns, type MemberOutput } from './member-outputs.ts';
 import type { HeldOutFold } from './training.ts';
 
-/** The numbers of rows that have a label and a weight, ascending, and the outputs of all members for each. */
-export type HeldOutOutputs = { readonly rows: Int32Array; readonly columns: readonly number[][] };
+/** The numbers of rows that have a label and a weight, ascending, the outputs of all members for each, and their `HeldOutFold.counts`. */
+export type HeldOutOutputs = {
+  readonly rows: Int32Array;
+  readonly columns: readonly number[][];
+  readonly counts: readonly (number | undefined)[];
+};
 
 type OutputPlan = {
   /** The output of each member. */
@@ -24,8 +28,8 @@ export async function collectOutputs(
   folds: AsyncIterable<HeldOutFold> | Iterable<HeldOutFold>,
   { outputs, classes, targets, signal }: OutputPlan,
 ): Promise<HeldOutOutputs> {
-  const [rows, columns]: [number[], number[][]] = [[], []];
-  for await (const { models, X, metadata, rows: held } of folds) {
+  const [rows, columns, cases]: [number[], number[][], (number | undefined)[]] = [[], [], []];
+  for await (const { models, X, metadata, rows: held, counts } of folds) {
     const own: ArrayLike<number>[][] = [];
     for (const [m, output] of outputs.entries())
       own.push(await computeOutputColumns(models[m]!, output, { X, metadata, classes, signal }));
@@ -36,6 +40,7 @@ export async function collectOutputs(
       if (Number.isNaN(targets[held[i]!])) return;
       rows.push(held[i]!);
       columns.push(joined[i]!);
+      cases.push(counts?.[i]);
     });
     await runCooperatively(adding, signal);
   }
@@ -44,6 +49,7 @@ export async function collectOutputs(
   const ordering = mapInSteps(order.length, cellCost, (i) => columns[order[i]!]!);
   return {
     rows: new Int32Array(order).map((i) => rows[i]!),
+    counts: order.map((i) => cases[i]),
     columns: await runCooperatively(ordering, signal),
   };
 }

@@ -29,6 +29,8 @@ import {
 } from '../pipelines/pipeline-model.ts';
 import { listTerms, type PolynomialState } from '../pipelines/polynomial-features.ts';
 import type { ScalerState } from '../pipelines/scaler-model.ts';
+import { unwrapSearch } from '../fitted/library-model.ts';
+import { splitColumnNames } from '../../../data/load/sample-options.ts';
 
 export type FittedMember = MemberRole & { readonly trained: Fitted };
 
@@ -136,6 +138,40 @@ function addLabelColumn(step: Fitted, name: string | undefined): Fitted {
   return { ...step, facts: { ...step.facts, schema: labelled } };
 }
 
+/** The transformer does not know the columns that bypass it either. */
+function addOffsetColumns(facts: SampleFacts, columns: PipelineModel['columns']): SampleFacts {
+  const [{ schema, features, columnNames, baseMargin }, text] = [
+    facts,
+    columns.exposure ?? columns.baseMargin,
+  ];
+  if (schema === undefined || text === undefined) return facts;
+  const names = baseMargin?.width ? splitColumnNames(text) : [text];
+  const kind = {
+    kind: 'number',
+    ...(baseMargin ? { aside: 'required' } : { aside: true, mean: 0 }),
+  };
+  const added = names.map((name, i) => ({
+    ...kind,
+    name,
+    at: schema.fields + i,
+    to: features + i,
+  }));
+  const column = added.map(({ to }) => to);
+  return {
+    ...facts,
+    features: features + names.length,
+    columnNames: [...columnNames, ...names],
+    schema: {
+      ...schema,
+      fields: schema.fields + names.length,
+      features: [...schema.features, ...(added as never[])],
+    },
+    ...(baseMargin
+      ? { baseMargin: { ...baseMargin, name: text, column } }
+      : { exposure: features }),
+  };
+}
+
 function describePipeline(pipeline: PipelineModel, name: string): Fitted {
   const [only, other] = pipeline.steps;
   if (other === undefined) return describeMember(only![1], name);
@@ -151,13 +187,18 @@ function describePipeline(pipeline: PipelineModel, name: string): Fitted {
   );
   return {
     ...stored,
-    facts: { ...stored.facts, ...(labels && { labels }), ...(labelType && { labelType }) },
+    facts: {
+      ...addOffsetColumns(stored.facts as SampleFacts, pipeline.columns),
+      ...(labels && { labels }),
+      ...(labelType && { labelType }),
+    },
     training: { ...stored.training, pipeline: card },
   };
 }
 
 /** The stored form of a fitted model. `name`: that of the member. @throws ERR_CONFIG unless an ensemble can hold it */
-export function describeMember(model: object, name: string): Fitted {
+export function describeMember(given: object, name: string): Fitted {
+  const model = unwrapSearch(given);
   if (model instanceof PipelineModel) return describePipeline(model, name);
   const fitted = findFitted(model);
   if (fitted === undefined || 'program' in fitted.facts) {
@@ -167,10 +208,6 @@ export function describeMember(model: object, name: string): Fitted {
   const plain = describePlainModel(model, fitted, name);
   if (plain !== undefined) return plain;
   const { code, facts } = fitted;
-  if (facts.baseMargin !== undefined)
-    throwConfigError(
-      `an ensemble would predict without the baseMargin of ${name}: fit that model without one, or use it alone`,
-    );
   if (code?.input === 'samples' && code.purpose !== 'patterns' && facts.targets === undefined)
     if (!['ranking', 'autoencoder'].includes(facts.task!)) return loadServedTensors(fitted);
   return throwConfigError(`${name} must be a classifier or a regressor of one target`);

@@ -35,9 +35,12 @@ export const ensembleKeys = {
   verbose: true,
 } as const;
 
-export type DecisionOptions = Pick<ThresholdOptions, 'positive' | 'threshold'>;
-
-export const decisionKeys = { positive: true, threshold: true } as const;
+export type DecisionOptions = Pick<ThresholdOptions, 'positive'> & {
+  /** Minimum probability at which the positive class is predicted. Default: the mean of those that members have, or 0.5. */
+  readonly threshold?: number;
+  /** Misclassification costs. They set the threshold that is best for calibrated probabilities. Default: none. */
+  readonly costs?: NonNullable<ThresholdOptions['costs']>;
+};
 
 /** The folds of a stack or a calibration. They respect the `groups` and `time` of `fit`. */
 export type EnsembleFoldOptions = Pick<SplitRules, 'shuffle' | 'gap' | 'randomState'> & {

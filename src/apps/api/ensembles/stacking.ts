@@ -19,7 +19,6 @@ import { collectOutputs, throwNoRows, type HeldOutOutputs } from './held-out.ts'
 import { describeMember } from './member-models.ts';
 import { listLabels, outputMethods, type MemberOutput } from './member-outputs.ts';
 import {
-  decisionKeys,
   ensembleKeys,
   foldKeys,
   type DecisionOptions,
@@ -38,13 +37,14 @@ import {
   fitPart,
   isFrozen,
   iterateFolds,
-  readCountWeights,
   readTargets,
   type Part,
   type TrainedMember,
   type Training,
+  createWeigher,
 } from './training.ts';
 import { takeMetadata, omitOffsets } from '../inputs/row-metadata.ts';
+import { thresholdOptionKeys } from '../options/threshold.ts';
 
 /** Options of `StackingRegressor`. */
 export type StackingRegressorOptions = EnsembleOptions &
@@ -155,7 +155,10 @@ async function stackMembers(
   markCaptured(X);
   const tableNames = isMatrix(features) ? undefined : names;
   const estimator = configurePart(final, selectSharedParams(training, tableNames));
-  const model = await fitPart(estimator, { X, y, metadata }, signal);
+  // The default penalty must not depend on the unit of the weights.
+  const sampleWeight = (await createWeigher(training, !options.finalEstimator))(heldOut);
+  const weighted = { ...metadata, ...(sampleWeight && { sampleWeight }) };
+  const model = await fitPart(estimator, { X, y, metadata: weighted }, signal);
   checkTask('finalEstimator', listLabels(model).length > 0, task);
   const trained = describeMember(model, 'finalEstimator');
   const own = trained.facts.schema?.features;
@@ -207,14 +210,10 @@ const describeStack = (createDefault: () => Part) =>
       if (options.finalEstimator && isFrozen(options.finalEstimator as Part))
         throw configError('finalEstimator must be an estimator', 'a fitted model');
     },
-    async combine(training, options) {
-      if (options.finalEstimator)
-        return stackMembers(training, options, options.finalEstimator as Part);
-      // The default penalty must not depend on the unit of the weights.
-      const sampleWeight = await readCountWeights(training);
-      const all = { ...training.all, ...(sampleWeight && { sampleWeight }) };
-      const final = createDefault().clone!(choosePenalty(training, options) as never) as Part;
-      return stackMembers({ ...training, all }, options, final);
+    combine(training, options) {
+      const final =
+        options.finalEstimator ?? createDefault().clone!(choosePenalty(training, options) as never);
+      return stackMembers(training, options, final as Part);
     },
   }) satisfies Partial<EnsembleSpec<StackingClassifierOptions>>;
 
@@ -239,7 +238,7 @@ export const StackingClassifier: EnsembleConstructor<
 > = defineEnsemble({
   name: 'StackingClassifier',
   task: 'classification',
-  keys: { ...keys, stackMethod: true, ...decisionKeys },
+  keys: { ...keys, stackMethod: true, ...thresholdOptionKeys },
   ...describeStack(() => new LogisticRegression()),
 });
 

@@ -2,7 +2,7 @@
 // of them, and the members' models of each fold.
 import { throwIfAborted } from '../../../base/abort.ts';
 import { configError, SystemError, throwConfigError } from '../../../base/errors.ts';
-import { listIndices } from '../../../base/lists.ts';
+import { listIndices, sumBy } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps } from '../../../base/steps.ts';
 import { createCellParser } from '../../../data/cells/parser.ts';
@@ -12,7 +12,7 @@ import { isDate } from '../../../base/built-ins.ts';
 import type { Schema } from '../../../engine/dataset/schema.ts';
 import { isEnsemble } from '../../../models/ensemble/stored.ts';
 import { findLoadSpec } from '../estimators/estimator-class.ts';
-import { estimatorInfos, setInAllParts } from '../estimators/estimator-info.ts';
+import { estimatorInfos, setInAllParts, findNamedPositive } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { findFitted, type Fitted } from '../fitted/fitted.ts';
 import { isMissing, type ClassLabel } from '../inputs/labels.ts';
@@ -30,6 +30,8 @@ import { describeMember } from './member-models.ts';
 import { listLabels, nameClasses } from './member-outputs.ts';
 import { createClassFinder } from '../../../data/cells/answers.ts';
 import { routeMetadata, type RowMetadata } from '../inputs/row-metadata.ts';
+import { unwrapSearch } from '../fitted/library-model.ts';
+import type { Split } from '../../../models/splits/attributes.ts';
 
 /** An estimator, or a fitted model, which is used as it is. */
 export type Part = {
@@ -44,18 +46,29 @@ export const isFrozen = (part: Part): boolean => typeof part.fit !== 'function';
 export type SharedParams = Pick<FitOptions, 'threads' | 'signal' | 'table'> &
   Pick<SplitRules, 'shuffle' | 'gap' | 'randomState'> & {
     readonly cv?: FoldOptions['cv'] | 'prefit';
+    /** For the members that name no positive class. */
+    readonly positive?: unknown;
   };
 
 /** The classes of ensembles, whose instances take `table`. */
 export const ensembleEstimators = new WeakSet<object>();
 
 /** The estimator with the options that its ensemble gives to all members. */
-export function configurePart(part: Part, { threads, signal, table }: SharedParams): Part {
-  const { params = {} }: { readonly params?: FitOptions } = part;
-  const takesTable = table && (findLoadSpec(part.constructor) ?? ensembleEstimators.has(part));
+export function configurePart(
+  part: Part,
+  { threads, signal, table, positive }: SharedParams,
+): Part {
+  const { params = {} }: { readonly params?: FitOptions & { readonly estimator?: Part } } = part;
+  const { positiveOption } = estimatorInfos.get(part) ?? {};
+  const takesTable = findLoadSpec(part.constructor) ?? ensembleEstimators.has(part);
+  const isOpen = positive !== undefined && findNamedPositive(part) === undefined;
   const changes = {
     ...setInAllParts(part, { threads, signal }),
-    ...(takesTable && { table: { ...params.table, ...table } }),
+    ...(isOpen && positiveOption && { [positiveOption]: positive }),
+    ...(table && takesTable && { table: { ...params.table, ...table } }),
+    ...(table &&
+      !takesTable &&
+      params.estimator && { estimator: configurePart(params.estimator, { table }) }),
   };
   return Object.keys(changes).length > 0 ? (part.clone!(changes as never) as Part) : part;
 }
@@ -63,8 +76,7 @@ export function configurePart(part: Part, { threads, signal, table }: SharedPara
 /** Fits an estimator. Of a search, the result is its best model. */
 export async function fitPart(part: Part, rows: FoldPart, signal?: AbortSignal): Promise<object> {
   throwIfAborted(signal);
-  const fitted = isFrozen(part) ? part : await fitOnPart<object>(part, rows);
-  return (fitted as { readonly bestEstimator?: object }).bestEstimator ?? fitted;
+  return unwrapSearch(isFrozen(part) ? part : await fitOnPart<object>(part, rows));
 }
 
 /** A member with its model of all rows. `estimator` has the ensemble's options. */
@@ -183,10 +195,17 @@ export function* readTargets({ X, y, classes, members, all }: Training) {
   );
 }
 
-/** The weights on the scale of rows, for a prior or a penalty that the caller has not chosen. */
-export async function readCountWeights({ all: { sampleWeight: weights } }: Training) {
-  if (!weights?.some((weight) => weight > 0)) return weights;
-  return (await rescaleWeights(weights, (local) => Promise.resolve([local]))).weights;
+/** The weights of held-out rows. `isScaled`: on the scale of rows, for a prior or a penalty that the caller has not chosen. */
+export async function createWeigher({ all: { sampleWeight: given } }: Training, isScaled: boolean) {
+  const rescales = isScaled && given?.some((weight) => weight > 0);
+  const { weights } = rescales
+    ? await rescaleWeights(given!, (local) => Promise.resolve([local]))
+    : { weights: given };
+  return ({ rows, counts }: { rows: Int32Array; counts: readonly (number | undefined)[] }) =>
+    weights &&
+    new Float64Array(rows).map(
+      (row, i) => weights[row]! * ((counts[i] ?? given![row]!) / given![row]!),
+    );
 }
 
 /** The model of each member for a fold, the rows `X` that it has not been trained on, and their numbers. */
@@ -195,6 +214,8 @@ export type HeldOutFold = {
   readonly X: Data;
   readonly metadata: RowMetadata;
   readonly rows: Int32Array;
+  /** For an aggregated table: the cases of each row that are held out. */
+  readonly counts?: Float64Array | undefined;
 };
 
 /** The options that make `part` replay `model`. Those of an ensemble go to its members. */
@@ -247,11 +268,25 @@ function* createCountedFolds(training: Training, targets: Float64Array) {
   const kept = listIndices(targets.length).filter((row) => !Number.isNaN(targets[row]));
   const folds = yield* createFolds(estimator, yield* selectPart({ X, y, metadata }, kept), options);
   const restore = (rows: Int32Array) => rows.map((row) => kept[row]!);
-  const splits = folds.splits.map(({ train, holdout }) => ({
+  const splits = folds.splits.map(({ train, holdout, ...rest }) => ({
+    ...rest,
     train: restore(train),
     holdout: restore(holdout),
   }));
   return { ...folds, splits };
+}
+
+/** A model predicts such rows wrongly, so what learns from them inverts it. @throws ERR_CONFIG if most held-out rows have a class that their fold lacks */
+function checkClassesKnown(splits: readonly Split[], targets: Float64Array): void {
+  const surplus = sumBy(splits, ({ train, holdout }) => {
+    const known = new Set([NaN]);
+    for (const row of train) known.add(targets[row]!);
+    return holdout.reduce((sum, row) => sum + (known.has(targets[row]!) ? -1 : 1), 0);
+  });
+  if (surplus > 0)
+    throwConfigError(
+      'the folds of cv hold out classes that their training rows lack\nuse a number as cv, or StratifiedKFold',
+    );
 }
 
 /**
@@ -278,13 +313,14 @@ export async function* iterateFolds(
     isTrainable[fold] && classes.length > 0 ? [...findTwoClasses(targets, holdout)] : [],
   );
   const needsAllFolds = new Set(heldOut).size < 2;
+  if (typeof params.cv === 'object' && classes.length > 2) checkClassesKnown(folds.splits, targets);
   const isPrivate = members.every((one) => estimatorInfos.get(one.estimator)?.prefixes[0] === '');
-  for (const [fold, { holdout }] of folds.splits.entries()) {
+  for (const [fold, { holdout, counts }] of folds.splits.entries()) {
     if (!isTrainable[fold] && !needsAllFolds) continue;
     const { train, test } = await runCooperatively(folds.select(fold, isPrivate), signal);
     const models = isTrainable[fold] ? [] : fullModels;
     for (const member of isTrainable[fold] ? members : [])
       models.push(await fitPart(replaySettings(member, storesModels), train, signal));
-    yield { models, ...test, rows: holdout };
+    yield { models, ...test, rows: holdout, counts: counts?.holdout };
   }
 }

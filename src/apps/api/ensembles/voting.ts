@@ -4,7 +4,6 @@ import { hasOutput } from '../../../models/ensemble/stored.ts';
 import { defineEnsemble, type Combination } from './ensemble-class.ts';
 import type { EnsembleMembers } from './ensemble-model.ts';
 import {
-  decisionKeys,
   ensembleKeys,
   type DecisionOptions,
   type EnsembleClassifier,
@@ -14,6 +13,7 @@ import {
   type NamedEstimators,
 } from './options.ts';
 import type { Training } from './training.ts';
+import { thresholdOptionKeys } from '../options/threshold.ts';
 
 /** Options of `VotingRegressor`. */
 export type VotingRegressorOptions = EnsembleOptions & {
@@ -79,7 +79,7 @@ export const VotingClassifier: EnsembleConstructor<VotingClassifierOptions, Voti
   defineEnsemble({
     name: 'VotingClassifier',
     task: 'classification',
-    keys: { ...keys, voting: true, ...decisionKeys },
+    keys: { ...keys, voting: true, ...thresholdOptionKeys },
     check: checkOptions,
     combine: combineVotes,
   });

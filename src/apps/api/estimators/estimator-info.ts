@@ -12,11 +12,19 @@ export type EstimatorInfo = {
   readonly lacks?: readonly Role[];
   /** For a classifier: the name of its option for the positive class. */
   readonly positiveOption: string | undefined;
+  /** For a wrapper: the positive class that its parts name. */
+  readonly positive?: unknown;
   findOption(name: string): Pick<OptionSpec, 'type'> | undefined;
   snapshot(): object;
 };
 
 export const estimatorInfos = new WeakMap<object, EstimatorInfo>();
+
+/** The positive class that the options of an estimator or of its parts name. */
+export function findNamedPositive(estimator: { readonly params?: unknown }): unknown {
+  const { positiveOption = '', positive } = estimatorInfos.get(estimator) ?? {};
+  return Reflect.get(estimator.params ?? {}, positiveOption) ?? positive;
+}
 
 /** A copy that later calls of `setParams` do not change. A user's estimator is returned as it is. */
 export const snapshotEstimator = <T>(estimator: T): T =>

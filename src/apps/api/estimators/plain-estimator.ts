@@ -13,6 +13,7 @@ import { fitAndApply } from './fit-and-apply.ts';
 import { unfittedPrototype } from './unfitted.ts';
 import { splitSignal, type AbortOptions } from '../options/abort-options.ts';
 import { pickMetadata } from '../inputs/row-metadata.ts';
+import type { MetadataOptions } from '../inputs/row-values.ts';
 
 type PlainSpec<Params> = {
   readonly name: string;
@@ -47,7 +48,7 @@ export function definePlainEstimator<Instance extends { readonly params: object 
       this.params = delegates ? options : own;
       estimatorInfos.set(this, {
         prefixes: [''],
-        metadata: pickMetadata(this.params as object),
+        metadata: pickMetadata<MetadataOptions>(this.params),
         positiveOption: spec.positiveOption,
         findOption: () => undefined,
         snapshot: () => (this.constructor === Estimator ? this.clone() : this),

@@ -2,8 +2,6 @@
 import { hasEstimator } from './fitted-params.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
-import { readPositiveClass } from '../../../models/metrics/positive-class.ts';
-import type { ClassLabel } from '../inputs/labels.ts';
 import { findFitted, type Fitted } from './fitted.ts';
 import type { MarginOptions } from '../inputs/row-values.ts';
 import { omitUndefined } from '../../../base/optional-fields.ts';
@@ -18,25 +16,27 @@ export const listOffsetColumns = ({ facts, options }: Fitted): MarginOptions =>
     exposure: facts.exposure === undefined ? undefined : (options['exposure'] as string),
   });
 
-/** The same for any model or pipeline. */
-export function findOffsetColumns(model: object): MarginOptions {
-  const { step, model: final, columns } = model as Readonly<Record<string, object | undefined>>;
-  const fitted = findFitted(model);
-  if (fitted) return listOffsetColumns(fitted);
-  const { target: _, ...own } = { ...columns } as { readonly target?: string };
-  return step && final ? { ...findOffsetColumns(final), ...own } : {};
+/** The best model of a search, or the model itself. */
+export const unwrapSearch = <Model extends object>(model: Model): Model =>
+  (model as { readonly bestEstimator?: Model }).bestEstimator ?? model;
+
+type Wrapping = { readonly model?: object; readonly columns?: MarginOptions };
+
+/** The model, and those that it has inside as a pipeline or a search. */
+function listLayers(given: object): Wrapping[] {
+  const model: Wrapping = unwrapSearch(given);
+  return [model, ...('step' in model && model.model ? listLayers(model.model) : [])];
 }
 
-/** The positive class of a model of two classes, or of the final model of a pipeline. Undefined if it stores none. */
-export function findPositiveLabel(model: object): ClassLabel | undefined {
-  const final: unknown =
-    ('step' in model && Reflect.get(model, 'model')) || Reflect.get(model, 'bestEstimator');
-  if (final) return findPositiveLabel(final);
-  const facts = findFitted(model)?.facts;
-  if (facts?.classes?.length !== 2) return undefined;
-  return (model as { readonly classes?: readonly ClassLabel[] }).classes?.[
-    readPositiveClass(facts)
-  ];
+export const findFinalModel = (model: object): object => listLayers(model).at(-1)!;
+
+/** `listOffsetColumns` of any model or pipeline. */
+export function findOffsetColumns(model: object): MarginOptions {
+  const layers = listLayers(model).toReversed();
+  const fitted = findFitted(layers.shift()!);
+  const all = [fitted && listOffsetColumns(fitted), ...layers.map(({ columns }) => columns)];
+  const { baseMargin, exposure } = Object.assign({}, ...all) as MarginOptions;
+  return omitUndefined({ baseMargin, exposure });
 }
 
 /** The last argument for a method of `model`; none for a user's model, which is not called once the signal has fired. @throws ERR_ABORTED */

@@ -27,7 +27,7 @@ import { createPipeline } from '../pipelines/pipeline-parts.ts';
 import { PipelineModel } from '../pipelines/pipeline-model.ts';
 import { getEstimator, registerEstimator } from './fitted-params.ts';
 import { restoreEstimator } from './loaded-estimator.ts';
-import { restoreSteps } from '../pipelines/pipeline-steps.ts';
+import { restoreSteps, identityStep } from '../pipelines/pipeline-steps.ts';
 import { keepAcceptedParams, type GivenParams } from '../options/saved-params.ts';
 import { DummyClassifier, DummyClassifierModel } from '../estimators/dummy-classifier.ts';
 import { PolynomialFeatures, PolynomialFeaturesModel } from '../pipelines/polynomial-features.ts';
@@ -145,10 +145,17 @@ async function loadPart(source: ModelSource): Promise<object> {
 async function readPipeline(source: ModelSource): Promise<PipelineModel | undefined> {
   const card = source.readPipelineCard();
   if (card === undefined) return undefined;
-  const step = (await loadPart(source.selectPart('step'))) as PipelineModel['step'];
+  const hasStep = card.names?.length !== 1;
+  const step = (
+    hasStep ? await loadPart(source.selectPart('step')) : identityStep
+  ) as PipelineModel['step'];
   const model = (await loadPart(source.selectPart('model'))) as PipelineModel['model'];
   // The steps of the library pass no column on.
-  const columns = { ...findOffsetColumns(model), ...card.offsets, target: card.target };
+  const columns = {
+    ...(hasStep && findOffsetColumns(model)),
+    ...card.offsets,
+    target: card.target,
+  };
   const pipeline = new PipelineModel(step, model, columns as PipelineModel['columns']);
   if (card.names !== undefined) return restoreSteps(pipeline, card.names);
   const estimator = createPipeline({ step: getEstimator(step), model: getEstimator(model) });

@@ -50,7 +50,7 @@ import {
   type Fitted,
 } from './fitted.ts';
 import { withInputOnHost } from '../inputs/input-cache.ts';
-import { type InputData, type InputOptions } from '../inputs/input-data.ts';
+import type { InputData, InputOptions } from '../inputs/input-data.ts';
 import {
   isImageFile,
   withImageOnHost,
@@ -273,10 +273,7 @@ export class Predictor<P> {
     const prediction = isImageFile(row, this.fitted)
       ? this.#predictImage(row, checks)
       : this.prepareRowModel(row, checks).predict(row, checks);
-    const exposure = checks?.exposure ?? undefined;
-    if (exposure === undefined) return prediction as Answer<R, P>;
-    const { exposures } = findOffsets([row], this.fitted, { exposure: [exposure] });
-    return (exposures![0]! * (prediction as number)) as Answer<R, P>;
+    return prediction as Answer<R, P>;
   }
 
   #predictImage(file: ImageFile, { signal }: RowChecks & AbortOptions): Promise<P | undefined> {

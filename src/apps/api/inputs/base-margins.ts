@@ -1,11 +1,11 @@
 // The base margins and exposures of the rows that a fitted model predicts: from the call, or a column.
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { runToCompletion } from '../../../base/steps.ts';
-import { listedExposure } from '../../../engine/dataset/dataset.ts';
 import type { Fitted } from '../fitted/fitted.ts';
 import { listOffsetColumns } from '../fitted/library-model.ts';
 import { isOffset, pickMetadata, readOffsets } from './row-metadata.ts';
 import { parseRowValues, type MarginOptions, type RowValues } from './row-values.ts';
+import { findListedOffset } from '../../../models/core/model/facts.ts';
 
 /**
  * The offsets that must accompany `X`; none if the model has none, or reads them from its own column.
@@ -16,11 +16,7 @@ export function findOffsets(
   fitted: Fitted,
   call: MarginOptions | undefined,
 ): RowValues {
-  const { baseMargin, exposure } = fitted.facts;
-  const listed =
-    exposure === listedExposure
-      ? 'exposure'
-      : baseMargin && baseMargin.column === undefined && 'baseMargin';
+  const listed = findListedOffset(fitted.facts);
   if (!listed && (call?.baseMargin ?? call?.exposure) === undefined) return {};
   const columns: Readonly<Record<string, unknown>> = listOffsetColumns(fitted);
   for (const [role, given] of Object.entries(pickMetadata(call, isOffset))) {

@@ -3,13 +3,10 @@
 import { throwConfigError } from '../../../base/errors.ts';
 import { choosePositiveClass, findYesClass } from '../../../models/metrics/positive-class.ts';
 import { indexLabels, type ClassLabel } from '../inputs/labels.ts';
+import type { Decision } from '../fitted/decision.ts';
 
 /** What a scorer knows of the model. `isSelected`: the response has been reduced to the column of `positive`. */
-export type ScoredModel = {
-  readonly classes?: readonly ClassLabel[] | undefined;
-  readonly positive?: ClassLabel | undefined;
-  readonly isSelected?: boolean;
-};
+export type ScoredModel = Decision & { readonly isSelected?: boolean };
 
 const modelsByLabels = new WeakMap<object, ScoredModel>();
 

@@ -7,11 +7,7 @@ import type { RowChecks } from '../fitted/strict.ts';
 import type { AbortOptions } from './abort-options.ts';
 
 /** Options of a prediction for one row. */
-export type PredictOneOptions = RowChecks &
-  RowOptions & {
-    /** The row's exposure, for a model that was fitted with a list of them. Default: 1. */
-    readonly exposure?: number | undefined;
-  };
+export type PredictOneOptions = RowChecks & RowOptions;
 
 /** Options of a prediction for many rows. */
 export type PredictOptions = RowChecks &

@@ -2,7 +2,7 @@
 //
 //   pipeline.json   { "format": 1, "target": the label column, if it was given by name, "names": those of named steps,
 //                     "offsets": the columns of base margins or exposures that bypass the transformer }
-//   step/           the transformer
+//   step/           the transformer, unless the pipeline has a single step
 //   model/          the final model, or another pipeline
 //
 // A save replaces these entries together: see pipeline-folder.ts.
@@ -47,7 +47,12 @@ import {
   checkSignal,
   type AbortOptions,
 } from '../options/abort-options.ts';
-import { passSignal, isLibraryModel, findOffsetColumns } from '../fitted/library-model.ts';
+import {
+  passSignal,
+  isLibraryModel,
+  findOffsetColumns,
+  unwrapSearch,
+} from '../fitted/library-model.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import { toPath } from '../options/paths.ts';
@@ -62,7 +67,7 @@ import {
 } from '../inputs/row-metadata.ts';
 import { omitUndefined } from '../../../base/optional-fields.ts';
 import { isFlatMatrix } from '../inputs/matrix.ts';
-import type { PredictOneOptions } from '../options/predict-options.ts';
+import type { RowOptions } from '../../../models/anywhere/row-model.ts';
 
 /** The fitted last part of a pipeline. */
 export type FinalModel<Output, Y, P> = {
@@ -212,12 +217,12 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** The prediction for one row, computed synchronously. @throws ERR_CONFIG unless every transformer has `transformOne` */
-  predictOne(row: object, options?: Omit<PredictOneOptions, 'strict'> | number): P {
+  predictOne(row: object, options?: RowOptions | number): P {
     return this.#predictRow('predict', row, options) as P;
   }
 
   /** Class probabilities of one row, computed synchronously. @throws as `predictOne` */
-  predictProbaOne(row: object, options?: Omit<PredictOneOptions, 'strict'> | number): number[] {
+  predictProbaOne(row: object, options?: RowOptions | number): number[] {
     return this.#predictRow('predictProba', row, options) as number[];
   }
 
@@ -321,12 +326,15 @@ declareAbortable(PipelineModel, ['transform', 'save']);
 export function listPipelineParts(
   pipeline: Pick<PipelineModel<never>, 'step' | 'model' | 'columns'>,
 ) {
-  const parts = Object.entries<object>({ step: pipeline.step, model: pipeline.model });
+  const names = fittedSteps.get(pipeline)?.map(([name]) => name);
+  const model = unwrapSearch(pipeline.model);
+  const parts = Object.entries<object>(
+    names?.length === 1 ? { model } : { step: pipeline.step, model },
+  );
   for (const [name, part] of parts) {
     if (findFitted(part) !== undefined || part instanceof PipelineModel) continue;
     throw configError('save needs a pipeline of models of the library', `your own ${name}`);
   }
-  const names = fittedSteps.get(pipeline)?.map(([name]) => name);
   const { target, ...offsets } = pipeline.columns;
   const card: PipelineCard = {
     format,

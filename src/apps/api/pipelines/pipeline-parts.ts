@@ -1,7 +1,11 @@
 // Fits and clones a pipeline of two parts, a transformer and an estimator. Longer pipelines nest these.
 import { withCallerStack } from '../caller-stack.ts';
 import { configError } from '../../../base/errors.ts';
-import { estimatorInfos, snapshotEstimator } from '../estimators/estimator-info.ts';
+import {
+  estimatorInfos,
+  snapshotEstimator,
+  findNamedPositive,
+} from '../estimators/estimator-info.ts';
 import { addHiddenEntries, registerEstimator } from '../fitted/fitted-params.ts';
 import { PipelineModel, readLabelColumn, applyStep } from './pipeline-model.ts';
 import { withRowList, readInSlices } from '../inputs/row-list.ts';
@@ -197,6 +201,7 @@ export function createPipeline(parts: Parts): Chain {
       : partNames.flatMap((part) => infos[part]!.prefixes.map((prefix) => `${part}.${prefix}`)),
     metadata: findOwnMetadata(parts.model),
     positiveOption: infos.model?.positiveOption && `model.${infos.model.positiveOption}`,
+    positive: findNamedPositive(parts.model),
     snapshot: () => created.clone(),
     findOption(name) {
       const [part, option] = splitName(name);

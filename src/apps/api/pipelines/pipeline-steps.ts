@@ -18,14 +18,13 @@ type NamedStep = readonly [name: string, step: Part | 'passthrough' | null];
 const isActive = (entry: NamedStep): entry is readonly [string, Part] =>
   entry[1] !== 'passthrough' && entry[1] !== null;
 
-/** The first part of a pipeline that has only an estimator. */
-const identity: Part = {
-  fit: () =>
-    Promise.resolve({
-      transform: (X: unknown) => Promise.resolve(X),
-      transformOne: (row: unknown) => row,
-    }),
+/** The fitted first part of a pipeline that has only an estimator. */
+export const identityStep = {
+  transform: (X: unknown) => Promise.resolve(X),
+  transformOne: (row: unknown) => row,
 };
+
+const identity: Part = { fit: () => Promise.resolve(identityStep) };
 
 /** @throws ERR_CONFIG */
 function checkSteps(steps: readonly NamedStep[]): void {

@@ -70,10 +70,12 @@ async function fitFolds<Fitted extends Evaluated, T>(
     model: given,
     X,
     y,
+    keepsRows,
   }: {
     readonly model: AnyEstimator;
     readonly X: unknown;
     readonly y: Target | undefined;
+    readonly keepsRows?: boolean;
   },
   options: FoldOptions & { readonly scoring?: unknown },
   use: (fold: FittedFold<Fitted>) => Promise<T>,
@@ -82,7 +84,7 @@ async function fitFolds<Fitted extends Evaluated, T>(
   const model = snapshotEstimator(given as Estimator<object, Fitted>);
   const rules = captureRowOptions(options);
   const folds = await withCapturedRows(model, { X, y, signal }, (rows, labels) =>
-    readInSlices(rows, createFolds(model, { X: rows, y: labels }, rules), signal),
+    readInSlices(rows, createFolds(model, { X: rows, y: labels, keepsRows }, rules), signal),
   );
   const threads = toThreadCount(options.nJobs);
   const settings = { ...setInAllParts(model, { signal, threads }), ...folds.settings };
@@ -223,7 +225,7 @@ export async function crossValPredict<
   });
   const { method = 'predict' } = resolved;
   const { folds, results } = await mapFolds(
-    { model, X, y },
+    { model, X, y, keepsRows: true },
     resolved,
     async ({ fitted, test }) => ({
       rows: await callMethod(fitted, method, { ...test, signal: resolved.signal }),

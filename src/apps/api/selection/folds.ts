@@ -7,7 +7,7 @@ import type { Metrics } from '../../../models/core/options/options.ts';
 import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
 import { countUnits, createCrossValidationSplits } from '../../../models/splits/splitter.ts';
 import { DummyClassifier } from '../estimators/dummy-classifier.ts';
-import { estimatorInfos } from '../estimators/estimator-info.ts';
+import { estimatorInfos, findNamedPositive } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { isMissing, indexLabels, type Labels } from '../inputs/labels.ts';
 import { warnOnce, type OptionKeys } from '../options/resolve-options.ts';
@@ -39,6 +39,10 @@ import {
   type RowMetadata,
   omitOffsets,
 } from '../inputs/row-metadata.ts';
+import { dealCases } from '../../../models/core/holdout/divide-counts.ts';
+import { createPrng } from '../../../base/prng.ts';
+import { findIndices } from '../../../base/lists.ts';
+import { groupAggregates } from '../../../models/splits/copies.ts';
 
 /** An estimator that can be cross-validated and tuned: a class of the library except `MatrixFactorization`, a pipeline, or your own object. */
 export type Estimator<Params, Fitted extends Evaluated> = {
@@ -162,11 +166,35 @@ function warnOfFuture(splits: readonly Split[], times: Float64Array): void {
     warnOnce('cv ignores time, and trains on later rows: use a number of folds', 'UNUSED_OPTION');
 }
 
+/** `counts`: for an aggregated table, the cases of each side's rows. */
+type Fold = Split & { readonly counts?: Readonly<Record<keyof Split, Float64Array>> };
+
+/** Deals the cases of an aggregated table into folds, as a training does (divide-counts.ts). */
+function* divideCounts(counts: Float64Array, folds: number, seed: number): Steps<Fold[]> {
+  const dealt = yield* mapInSteps(counts.length, 400 * cellCost, (row) => {
+    const shares = new Float64Array(folds);
+    dealCases(createPrng(seed, row), counts[row]!, shares);
+    return shares;
+  });
+  return yield* mapInSteps(folds, 16 * counts.length, (fold) => {
+    const held = counts.map((_, row) => dealt[row]![fold]!);
+    const rest = counts.map((count, row) => count - held[row]!);
+    const [train, holdout] = [rest, held].map((side) =>
+      Int32Array.from(findIndices(side, Boolean)),
+    ) as [Int32Array, Int32Array];
+    return {
+      train,
+      holdout,
+      counts: { train: rest.filter(Boolean), holdout: held.filter(Boolean) },
+    };
+  });
+}
+
 function* createSplits(
   { X, y, estimator, columns }: RowSubset & { estimator: object; columns: readonly string[] },
   attributes: RowAttributes & RowValues,
-  options: FoldOptions,
-): Steps<readonly Split[]> {
+  options: FoldOptions & Pick<FoldRows, 'keepsRows'>,
+): Steps<readonly Fold[]> {
   const cv = options.cv ?? (yield* countDefaultFolds(attributes));
   if (isFoldSource(cv)) {
     if (
@@ -182,14 +210,21 @@ function* createSplits(
     throw configError('cv must be a number of folds, a splitter, or [train, test] pairs', cv);
   const known = { labels: attributes.labels, omitted: [y, ...columns], estimator };
   const cells = findsCopies(options, attributes) ? yield* openCallerCells(X, known) : undefined;
-  return yield* createCrossValidationSplits(
-    { ...attributes, cells },
-    {
-      ...toSplitterOptions(options, attributes),
-      folds: cv,
-    },
-  );
+  const { weights, labels } = attributes;
+  const groups = cells && weights && labels && (yield* groupAggregates({ ...attributes, cells }));
+  const rules = { ...toSplitterOptions(options, attributes), folds: cv };
+  const units = groups ? ({ groups, areCopies: true } as const) : { cells };
+  const splits = yield* createCrossValidationSplits({ ...attributes, ...units }, rules);
+  const canDivide = groups && !options.keepsRows && weights.every(Number.isInteger);
+  return canDivide ? yield* divideCounts(weights, cv, rules.randomState) : splits;
 }
+
+type FoldRows = RowSubset & {
+  /** That of a call of `fit`, if the options are an estimator's. */
+  readonly metadata?: MetadataOptions | undefined;
+  /** No row may be on both sides of a fold, as the counts of an aggregated table otherwise are. */
+  readonly keepsRows?: boolean | undefined;
+};
 
 /** One side of a fold. */
 export type FoldPart = RowSubset & { readonly metadata: RowMetadata };
@@ -215,10 +250,10 @@ export type FittedFold<Fitted> = {
   selectTrain(): Steps<FoldPart>;
 };
 
-/** The folds of a cross-validation. `metadata`: that of a call of `fit`, if `options` are an estimator's. */
+/** The folds of a cross-validation. */
 export function* createFolds(
   estimator: { readonly params: unknown },
-  { X, y, metadata = {} }: RowSubset & { readonly metadata?: MetadataOptions | undefined },
+  { X, y, metadata = {}, keepsRows }: FoldRows,
   options: FoldOptions,
 ) {
   const labels = yield* readLabels(X, y);
@@ -231,27 +266,32 @@ export function* createFolds(
   });
   const values = yield* readRowValues(X, all);
   const attributes = { rows: countRows(X), labels, ...values };
-  const splits = yield* createSplits({ X, y, estimator, columns }, attributes, options);
-  const [forFits, forScores] = [
-    { X: features, y, metadata: given },
-    { X: features, y, metadata: all },
-  ];
-  const named = positiveOption && (params as Readonly<Record<string, unknown>>)[positiveOption];
+  const splits = yield* createSplits({ X, y, estimator, columns }, attributes, {
+    ...options,
+    keepsRows,
+  });
+  function* select(fold: number, side: keyof Split, source: RowMetadata, isPrivate = false) {
+    const rows = { X: features, y, metadata: source };
+    const part = yield* selectPart(rows, splits[fold]![side], isPrivate);
+    const sampleWeight = splits[fold]!.counts?.[side];
+    return sampleWeight ? { ...part, metadata: { ...part.metadata, sampleWeight } } : part;
+  }
+  const named = findNamedPositive(estimator);
   const common =
     labels && named === undefined ? yield* findCommonPositive(labels, splits, values) : undefined;
   const classLabels = positiveOption === undefined ? undefined : labels;
   return {
     splits,
     /** All rows, without columns that only the options name, and their metadata for a fit. */
-    rows: forFits,
+    rows: { X: features, y, metadata: given },
     /** The labels of all rows, if the estimator is a classifier. */
     classLabels,
     /** Options for the estimators of all folds. */
     settings: positiveOption && common?.isDisputed ? { [positiveOption]: common.label } : {},
     /** Copies the rows of a fold. `isPrivate`: no user's code gets them. */
     *select(fold: number, isPrivate = false) {
-      const train = yield* selectPart(forFits, splits[fold]!.train, isPrivate);
-      return { train, test: yield* selectPart(forScores, splits[fold]!.holdout, isPrivate) };
+      const train = yield* select(fold, 'train', given, isPrivate);
+      return { train, test: yield* select(fold, 'holdout', all, isPrivate) };
     },
     /** Fits a model to the training rows of a fold. */
     async fit<Fitted>(
@@ -261,22 +301,21 @@ export function* createFolds(
     ): Promise<FittedFold<Fitted>> {
       throwIfAborted(options.signal, 'the cross-validation was aborted');
       const startMs = performance.now();
-      let scored: FoldPart = forScores;
+      let scored: RowMetadata = all;
       const fitted = await fitOnPart<Fitted>(model, train).catch((error: unknown) => {
         const isRefusal = error instanceof SystemError && /DATA|CONFIG/.test(error.code);
         const constant =
           isRefusal && classLabels && fitSingleClass(X, y!, classLabels, splits[fold]!);
         if (!constant) throw error;
         // A constant has no raw score.
-        const dropOffsets = (part: FoldPart) => ({ ...part, metadata: omitOffsets(part.metadata) });
-        [scored, test] = [dropOffsets(scored), dropOffsets(test)];
+        [scored, test] = [omitOffsets(all), { ...test, metadata: omitOffsets(test.metadata) }];
         return constant as Promise<Fitted>;
       });
       const fitTime = (performance.now() - startMs) / 1000;
       if (options.verbose)
         // oxlint-disable-next-line no-console -- the caller asked for it, and browsers have no stderr
         console.error(`Fold ${fold + 1}/${splits.length}: ${fitTime.toFixed(2)} s`);
-      const selectTrain = () => selectPart(scored, splits[fold]!.train);
+      const selectTrain = () => select(fold, 'train', scored);
       return { fitted, fitTime, test, selectTrain, positive: named ?? common?.label };
     },
   };

@@ -4,7 +4,6 @@ import { oneOf } from '../../../base/option-types.ts';
 import { toRecord } from '../../../data/cells/records.ts';
 import { markCaptured, captureRowOptions } from '../inputs/capture-input.ts';
 import { listColumnNames, readDenseRows, listRecords } from '../inputs/dense-rows.ts';
-import type { ClassLabel } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
 import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
@@ -20,7 +19,8 @@ import { createGrid, type GridOptions, type GridValue } from './dependence-grid.
 import { callMethod, selectResponse } from './scoring.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
-import { findPositiveLabel, isLibraryModel } from '../fitted/library-model.ts';
+import { isLibraryModel } from '../fitted/library-model.ts';
+import { findDecision } from '../fitted/decision.ts';
 
 type Feature = string | number;
 
@@ -140,9 +140,9 @@ export function partialDependence<
       ]);
     if (gridValues.some(({ length }) => length === 0))
       throw configError('each feature must have a value', list);
-    const { classes = [] } = model as { readonly classes?: readonly ClassLabel[] };
-    const { responseMethod = classes.length > 0 ? 'predictProba' : 'predict', kind = 'average' } =
-      options;
+    const decision = findDecision(model);
+    const usual = decision.classes?.length ? 'predictProba' : 'predict';
+    const { responseMethod = usual, kind = 'average' } = options;
     const { weights = new Float64Array(cells[0]!.length).fill(1) } = await run(
       readRowValues(data, { sampleWeight: named.sampleWeight }),
     );
@@ -151,13 +151,9 @@ export function partialDependence<
     for (const values of firsts.flatMap((a) => seconds?.map((b) => [a, b]) ?? [[a]])) {
       const changed = await run(replace(values));
       if (isLibraryModel(model)) markCaptured(changed);
-      const all = await callMethod(model, responseMethod, {
-        X: changed,
-        metadata: named,
-        signal: named.signal,
-      });
-      const scored = { classes, positive: findPositiveLabel(model) };
-      const responses = selectResponse(responseMethod, all, scored);
+      const request = { X: changed, metadata: named, signal: named.signal };
+      const all = await callMethod(model, responseMethod, request);
+      const responses = selectResponse(responseMethod, all, decision);
       const { rows, means } = await run(averageResponses(responses, weights));
       points.push({ means, rows: kind === 'average' ? [] : rows });
     }

@@ -66,7 +66,7 @@ function scorePoints(
   return withCapturedRows(model, { X, y, signal }, async (rows, labels) => {
     const { splits, classLabels } = await readInSlices(
       rows,
-      createFolds(model, { X: rows, y: labels }, rules),
+      createFolds(model, { X: rows, y: labels, keepsRows: true }, rules),
       signal,
     );
     const scores: CurveScores = { trainScores: [], testScores: [] };

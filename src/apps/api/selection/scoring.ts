@@ -15,7 +15,6 @@ import { attachScoredModel, findScoredModel, type ScoredModel } from '../metrics
 import { rejectUnknownOptions, requireOptionsObject } from '../options/resolve-options.ts';
 import { ownMetrics } from './own-metrics.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
-import { findPositiveLabel } from '../fitted/library-model.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { attachMetric, type CustomMetric } from '../../../models/metrics/custom-metric.ts';
 import {
@@ -24,6 +23,7 @@ import {
   pickMetadata,
   type RowMetadata,
 } from '../inputs/row-metadata.ts';
+import { findDecision } from '../fitted/decision.ts';
 
 /** A custom score; higher is better. It gets the fitted model, and the test rows of a fold with their labels and weights. */
 export type Scorer<Fitted, Row> = {
@@ -85,8 +85,6 @@ export function chooseScore(folds: readonly Metrics[], scoring: Scoring): NamedS
     key: chooseSearchMetric([all], { space: {}, by, byOption: 'scoring' }),
   };
 }
-
-type Predicting = { predict(X: unknown): Promise<number[]>; readonly classes: readonly AnyLabel[] };
 
 /** Options of `makeScorer`. Any others are passed to the metric. */
 export type ScorerOptions = Readonly<Record<string, unknown>> & {
@@ -192,8 +190,7 @@ export function makeScorer(
   };
   const scorer: Scorer<object, unknown> = async (model, X, y, weights) => {
     const response = await callMethod(model, responseMethod, { X });
-    const { classes } = model as Partial<Predicting>;
-    const positive = findPositiveLabel(model) ?? findScoredModel(y).positive;
+    const { classes, positive = findScoredModel(y).positive } = findDecision(model);
     const score = custom.score(y, response, {
       classes,
       positive,
@@ -253,11 +250,10 @@ export async function scorePart(
       y === undefined ? [] : await runCooperatively(readValues(X, y, 'y'), signal)
     ) as AnyLabel[];
     const weights = metadata.sampleWeight;
-    const { classes } = fitted as Evaluated & Pick<Predicting, 'classes'>;
-    const positive = findPositiveLabel(fitted) ?? (common as ClassLabel | undefined);
+    const { classes, positive = common as ClassLabel } = findDecision(fitted);
     const apply = (method: string) => callMethod(fitted, method, { X, metadata, signal });
     const score = await (scorer
-      ? scorer({ y: labels, weights, classes, positive, signal, apply })
+      ? scorer({ y: labels, weights, classes: classes as AnyLabel[], positive, signal, apply })
       : (metric as Scorer<Evaluated, unknown>)(
           bindMetadata(fitted, { X, y, metadata }),
           X as unknown[],

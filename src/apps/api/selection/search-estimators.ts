@@ -20,9 +20,13 @@ import {
 } from './search.ts';
 import { unfittedPrototype } from '../estimators/unfitted.ts';
 import type { SearchResult } from '../results.ts';
-import { splitSignal, addSignal, type AbortOptions } from '../options/abort-options.ts';
+import { splitSignal, addSignal } from '../options/abort-options.ts';
 import type { MetadataOptions } from '../inputs/row-values.ts';
 import { metadataKeys } from '../inputs/roles.ts';
+import { estimatorInfos, findNamedPositive } from '../estimators/estimator-info.ts';
+import { pickMetadata } from '../inputs/row-metadata.ts';
+import { listScores, type Scoring } from './scoring.ts';
+import { clonePart } from '../pipelines/pipeline-parts.ts';
 
 const delegated = [
   'predict',
@@ -78,51 +82,78 @@ type SearchFit<Params, Fitted> = (
   options?: MetadataOptions,
 ) => Promise<FittedSearch<Params, Fitted>>;
 
-type SearchArguments = readonly [
-  estimator: { readonly fit: unknown },
-  space: object,
-  options?: RefitOptions,
-];
+/** The options of a search by name. In `clone`, `estimator__maxDepth` changes an option of its estimator. */
+type SearchParams = Readonly<Record<string, unknown>>;
 
-/** Converts the keyword form, in which `spaceKey` names the grid or the distributions. */
-function toPositional(args: readonly unknown[], spaceKey: string): SearchArguments {
-  if (args.length > 1) return args as SearchArguments;
-  const { estimator, [spaceKey]: space, ...options } = { ...(args[0] as Record<string, unknown>) };
-  return [estimator, space, options] as SearchArguments;
+type SearchKind = { name: string; method: 'grid' | 'random'; keys: KeyTree; spaceKey: string };
+
+const nestedPrefix = 'estimator__';
+
+/** Gives the result of a search the methods of its best model. */
+function delegate(result: { readonly bestEstimator: unknown }): object {
+  const best = result.bestEstimator as Record<string, (() => unknown) | undefined> | undefined;
+  for (const method of delegated) {
+    const value = best
+      ? best[method]?.bind(best)
+      : () => throwConfigError(`${method} needs a search with refit: true`);
+    if (value) Object.defineProperty(result, method, { value });
+  }
+  return Object.defineProperty(result, 'classes', { value: best?.['classes'] });
 }
 
-/** @throws ERR_CONFIG for invalid arguments of the constructor */
-function createFit<Params, Fitted>(
-  { name, method: kind, keys }: { name: string; method: 'grid' | 'random'; keys: KeyTree },
-  [estimator, space, given]: SearchArguments,
-): SearchFit<Params, Fitted> {
-  requireOptionsObject(name, given, keys);
-  const { refit, ...options } = { ...given };
-  if (typeof estimator?.fit !== 'function' || typeof space !== 'object') {
-    throw configError(
-      `the arguments must be as in new ${name}(estimator, { maxDepth: [4, 8] }, { cv: 5 })`,
-      'others',
-    );
+/** Gives a search its members. `args`: the estimator, the space and the options, or all by name. @throws ERR_CONFIG */
+function configureSearch(own: object, kind: SearchKind, args: readonly unknown[]): void {
+  const { name, keys, spaceKey } = kind;
+  requireOptionsObject(name, args[2], keys);
+  const [first, second, third] = args as SearchParams[];
+  const params =
+    args.length > 1 ? { estimator: first, [spaceKey]: second, ...third } : { ...first };
+  const { estimator, [spaceKey]: space, refit, ...rest } = params as SearchParams;
+  const [model, options] = [estimator as Estimator<object, Evaluated>, rest as GridOptions];
+  if (typeof model?.fit !== 'function' || typeof space !== 'object') {
+    const rule = `the arguments must be as in new ${name}(estimator, { maxDepth: [4, 8] }, { cv: 5 })`;
+    throw configError(rule, 'others');
   }
   rejectUnknownOptions(name, options, keys, (option) => findAdvice(option, Object.keys(keys)));
-  return async (X, y, own) => {
-    const [[, metadata], signal] = splitSignal([X, own] as const, (options as AbortOptions).signal);
+  function clone(changes: SearchParams = {}): object {
+    requireOptionsObject('clone', changes, keys);
+    const entries = Object.entries(changes ?? {});
+    const nested = entries.flatMap(([key, value]) =>
+      key.startsWith(nestedPrefix) ? [[key.slice(nestedPrefix.length), value] as const] : [],
+    );
+    const direct = Object.fromEntries(entries.filter(([key]) => !key.startsWith(nestedPrefix)));
+    const changed: SearchParams = {
+      ...params,
+      ...('threads' in direct && { nJobs: undefined }),
+      ...direct,
+    };
+    const Type = own.constructor as new (params: object) => object;
+    return new Type({
+      ...changed,
+      estimator: clonePart('estimator', changed['estimator'] as never, nested),
+    });
+  }
+  async function fit(X: unknown, y: string | LabelList | undefined, call?: MetadataOptions) {
+    const [[, metadata], signal] = splitSignal([X, call] as const, options.signal);
     rejectUnknownOptions(`${name}.fit`, metadata, metadataKeys);
-    const request = { model: estimator as never, space, X, y, refit, metadata };
-    const result = await search(kind, request, addSignal(options, signal));
-    const best = result.bestEstimator as Record<string, (() => unknown) | undefined> | undefined;
-    for (const method of delegated) {
-      const value = best
-        ? best[method]?.bind(best)
-        : () => throwConfigError(`${method} needs a search with refit: true`);
-      if (value)
-        Object.defineProperty(result, method, {
-          value,
-          enumerable: false,
-        });
-    }
-    return Object.defineProperty(result, 'classes', { value: best?.['classes'] }) as never;
-  };
+    const request = { model, space: space!, X, y, refit: refit as string, metadata };
+    return delegate(await search(kind.method, request, addSignal(options, signal)));
+  }
+  Object.assign(own, { params, clone, fit });
+  const inner = estimatorInfos.get(model);
+  const isKnown = listScores(options.scoring as Scoring).every(
+    ({ metric }) => typeof metric === 'string',
+  );
+  estimatorInfos.set(own, {
+    // A user's own estimator or scorer may not be safe to run several times at once.
+    prefixes: isKnown && inner?.prefixes[0] === '' ? [''] : [],
+    metadata: { ...inner?.metadata, ...pickMetadata(options) },
+    positiveOption: inner?.positiveOption && nestedPrefix + inner.positiveOption,
+    positive: findNamedPositive(model),
+    findOption: (key) =>
+      key.startsWith(nestedPrefix) ? inner?.findOption(key.slice(nestedPrefix.length)) : undefined,
+    snapshot: () => (own.constructor.name === name ? clone() : own),
+  });
 }
 
 /**
@@ -137,7 +168,11 @@ function createFit<Params, Fitted>(
  */
 export class GridSearchCV<Params extends object, Fitted extends Evaluated> {
   /** Runs the search, and fits the best candidate to all rows. */
-  readonly fit: SearchFit<Params, Fitted>;
+  declare readonly fit: SearchFit<Params, Fitted>;
+  /** The arguments of the constructor, by name. */
+  declare readonly params: SearchParams;
+  /** Returns a new search with the same options, except for `changes`. */
+  declare readonly clone: (changes?: SearchParams) => this;
 
   constructor(
     estimator: Estimator<Params, Fitted>,
@@ -146,8 +181,8 @@ export class GridSearchCV<Params extends object, Fitted extends Evaluated> {
   );
   constructor(options: GridArguments<Params, Fitted> & GridSearchCVOptions<NoInfer<Fitted>>);
   constructor(...args: readonly unknown[]) {
-    const kind = { name: 'GridSearchCV', method: 'grid' as const, keys: gridKeys };
-    this.fit = createFit(kind, toPositional(args, 'paramGrid'));
+    const kind = { name: 'GridSearchCV', keys: gridKeys, spaceKey: 'paramGrid' };
+    configureSearch(this, { ...kind, method: 'grid' }, args);
   }
 }
 
@@ -162,7 +197,11 @@ export class GridSearchCV<Params extends object, Fitted extends Evaluated> {
  */
 export class RandomizedSearchCV<Params extends object, Fitted extends Evaluated> {
   /** Runs the search, and fits the best candidate to all rows. */
-  readonly fit: SearchFit<Params, Fitted>;
+  declare readonly fit: SearchFit<Params, Fitted>;
+  /** The arguments of the constructor, by name. */
+  declare readonly params: SearchParams;
+  /** Returns a new search with the same options, except for `changes`. */
+  declare readonly clone: (changes?: SearchParams) => this;
 
   constructor(
     estimator: Estimator<Params, Fitted>,
@@ -173,12 +212,8 @@ export class RandomizedSearchCV<Params extends object, Fitted extends Evaluated>
     options: RandomizedArguments<Params, Fitted> & RandomizedSearchCVOptions<NoInfer<Fitted>>,
   );
   constructor(...args: readonly unknown[]) {
-    const kind = {
-      name: 'RandomizedSearchCV',
-      method: 'random' as const,
-      keys: searchKeys,
-    };
-    this.fit = createFit(kind, toPositional(args, 'paramDistributions'));
+    const kind = { name: 'RandomizedSearchCV', keys: searchKeys, spaceKey: 'paramDistributions' };
+    configureSearch(this, { ...kind, method: 'random' }, args);
   }
 }
 

@@ -179,9 +179,10 @@ export async function warnIfWorseThanConstant(
   if (model.purpose === 'patterns' || model.averagesLabels) return;
   // A custom algorithm need not predict.
   if ('program' in trained.facts) return;
-  if (beatsConstant === true && data.targets === undefined) return;
-  // The constant is among the models that a converged solver has beaten.
-  if (converged === true && options['fit-intercept'] !== false) return;
+  // The constant is among the models that a converged solver has beaten, unless it had to add margins.
+  const isBeaten = converged === true && options['fit-intercept'] !== false;
+  const hasWon = isBeaten || (beatsConstant === true && data.targets === undefined);
+  if (hasWon && trained.facts.baseMargin === undefined) return;
   // An update is not meant to fit a small batch as well as that batch's own mean does.
   if (from !== undefined && data.rows < sampleRows[0]) return;
   if (data.labels === 'none' && data.targets === undefined) return;

@@ -34,14 +34,14 @@ export type CountPlan = {
 };
 
 /** Writes a multinomial draw with equal probabilities to `shares`. */
-function dealCases(prng: Prng, count: number, shares: Float64Array): void {
+export function dealCases(prng: Prng, count: number, shares: Float64Array): void {
   shares.fill(0);
   if (count <= dealtMax) {
-    for (let i = 0; i < count; i++) shares[prng.below(sliceCount)]! += 1;
+    for (let i = 0; i < count; i++) shares[prng.below(shares.length)]! += 1;
     return;
   }
-  for (let slice = 0, rest = count; slice < sliceCount; rest -= shares[slice++]!) {
-    const share = 1 / (sliceCount - slice);
+  for (let slice = 0, rest = count; slice < shares.length; rest -= shares[slice++]!) {
+    const share = 1 / (shares.length - slice);
     const drawn = rest * share + Math.sqrt(rest * share * (1 - share)) * drawNormal(prng);
     shares[slice] = Math.min(rest, Math.max(0, Math.round(drawn)));
   }

@@ -45,7 +45,15 @@ export type BaseMargin = {
   /** The link is the identity, and the model has learned the labels minus the margins. */
   readonly shiftsLabels?: true;
   readonly isLogarithm?: true;
+  /** The margins are the log odds of the first of two classes, so they are subtracted. */
+  readonly isNegated?: true;
 };
+
+/** The option by which a model's offsets accompany its rows; undefined if it has none, or reads them from a column. */
+export function findListedOffset({ baseMargin, exposure = 0 }: SharedFacts) {
+  if (exposure < 0) return 'exposure';
+  return baseMargin && baseMargin.column === undefined ? 'baseMargin' : undefined;
+}
 
 /** The facts that mean the same in every model that has them. */
 export type SharedFacts = Partial<ColumnFacts & IdFacts> & {
@@ -59,7 +67,7 @@ export type SharedFacts = Partial<ColumnFacts & IdFacts> & {
   readonly image?: ImageShape;
   /** The column that had the sample weights. It is 0 in all data. */
   readonly weightColumn?: number;
-  /** The column with each row's exposure. For a row without an exposure, the prediction is a rate. */
+  /** The column with each row's exposure, or −1 for a list. For a row without an exposure, the prediction is a rate. */
   readonly exposure?: number;
   /** Present if every prediction needs the rows' base margins. */
   readonly baseMargin?: BaseMargin;

@@ -8,7 +8,7 @@ import { SystemError, throwConfigError } from '../../../base/errors.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import { msg } from '../../../base/message.ts';
 import { allocateExactLabels, readExactLabels } from '../../../data/exact-labels.ts';
-import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { type Samples, listedExposure } from '../../../engine/dataset/dataset.ts';
 import { loadColumn } from '../../../engine/dataset/rows/columns.ts';
 import { allocateRowValues, interleaveColumns } from '../../../engine/dataset/rows/row-values.ts';
 import { withLabelsAt } from '../../../engine/dataset/targets.ts';
@@ -21,6 +21,12 @@ import { text, withForm } from '../options/options.ts';
 import { hasLogLink } from '../options/regression-loss.ts';
 import { shiftNumbers } from '../predict/predictions.ts';
 import { storeFloats, viewOffsets } from './row-columns.ts';
+import { readPositiveClass } from '../../metrics/positive-class.ts';
+import { readLabels } from './read-labels.ts';
+import { countWeights } from './sample-weights.ts';
+import { scanHosts } from '../parallel/host-scan.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { cellCost, forEachInSteps } from '../../../base/steps.ts';
 
 export const baseMarginOption = {
   baseMargin: text(
@@ -57,7 +63,7 @@ async function loadColumns(arena: Arena, data: Samples, columns: readonly number
 export async function loadBaseMargins(
   arena: Arena,
   data: Samples,
-  { name, column, width = 1, isLogarithm }: BaseMargin,
+  { name, column, width = 1, isLogarithm, isNegated }: BaseMargin,
   subject = 'each row',
 ): Promise<Float64Array> {
   const margins =
@@ -81,7 +87,7 @@ export async function loadBaseMargins(
     );
   }
   const far = isLogarithm && margins.find((margin) => Math.abs(margin) > maxLogMargin);
-  if (far === undefined) return margins;
+  if (far === undefined) return isNegated ? margins.map((margin) => -margin) : margins;
   const limit = msg`with a log link, --base-margin is a logarithm, from -${maxLogMargin} to ${maxLogMargin}`;
   throw new SystemError(
     'ERR_DATA',
@@ -91,7 +97,10 @@ export async function loadBaseMargins(
 
 const attachMargins = (arena: Arena, data: Samples, margins: Float64Array, width = 1): Samples => ({
   ...data,
-  offsets: data.offsets ?? allocateRowValues(arena, margins),
+  offsets:
+    data.offsets && margins.byteOffset === data.offsets
+      ? data.offsets
+      : allocateRowValues(arena, margins),
   offsetWidth: width,
 });
 
@@ -123,7 +132,7 @@ function checkWidth({ classes, offsetWidth: width = 1 }: Samples): void {
     throwConfigError(
       classes.length === 0
         ? rule
-        : msg`${rule}: give the log odds of the second class, or ${absentClassRemedy}`,
+        : msg`${rule}: give the log odds of the positive class, or ${absentClassRemedy}`,
     );
   }
   if (width === classes.length) return;
@@ -180,13 +189,43 @@ function checkWarmStart({ baseMargin: saved }: SharedFacts, given: BaseMargin | 
     );
 }
 
+/** So many standard errors show a correlation. */
+const clearCorrelation = 3;
+
+/**
+ * A margin of two classes is the log odds of the positive one. But `decisionFunction` always gives those of the second, and
+ * must serve as margins too: they show by rising with that class. All hosts must call this.
+ */
+async function isOfFirstClass(session: Session, data: Samples, margin: BaseMargin) {
+  if (data.classes.length !== 2 || readPositiveClass(data) !== 0) return false;
+  const { arena } = session.host;
+  const margins = await loadBaseMargins(arena, data, margin);
+  const [labels, weights] = [readLabels(arena, data), countWeights(arena, data)];
+  const addRow = (sums: Float64Array) => (row: number) => {
+    const [x, y] = [margins[row]!, labels[row]!];
+    [1, x, y, x * x, x * y].forEach((term, i) => (sums[i]! += (weights?.[row] ?? 1) * term));
+  };
+  const { total } = await scanHosts(session.world, 5, (sums) =>
+    runCooperatively(forEachInSteps(labels.length, cellCost, addRow(sums)), session.signal),
+  );
+  const [n = 0, x = 0, y = 0, xx = 0, xy = 0] = total;
+  const correlation = (n * xy - x * y) / Math.sqrt((n * xx - x * x) * (n - y) * y);
+  return !(correlation * Math.sqrt(n) > clearCorrelation);
+}
+
 function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
   return async (session, request) => {
-    const baseMargin = describeMargins(request);
-    if (request.from !== undefined) checkWarmStart(request.from.facts, baseMargin);
-    if (baseMargin === undefined) return model.train(session, request);
+    const [given, saved] = [describeMargins(request), request.from?.facts];
+    if (saved !== undefined) checkWarmStart(saved, given);
+    if (saved?.exposure === listedExposure && request.data.exposureColumn === undefined)
+      throwConfigError('a warm start needs exposures, like the training of its model');
+    if (given === undefined) return model.train(session, request);
     checkTraining(request);
     checkWidth(request.data);
+    const isNegated = saved
+      ? saved.baseMargin!.isNegated
+      : await isOfFirstClass(session, request.data, given);
+    const baseMargin: BaseMargin = { ...given, ...(isNegated && { isNegated }) };
     const [{ arena }, { arrived }] = [session.host, session];
     const prepare = async (rows: Samples, subject?: string) => {
       const margins = await loadBaseMargins(arena, rows, baseMargin, subject);

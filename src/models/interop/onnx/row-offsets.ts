@@ -21,7 +21,7 @@ export function createMargins(graph: Graph, { baseMargin }: SharedFacts, columns
     const { node, constant } = graph;
     // A single margin belongs to the second of two scores.
     const each = count > width ? node('Mul', [margins, constant([0, 1])]) : margins;
-    return node('Add', [scores, each]);
+    return node(baseMargin.isNegated ? 'Sub' : 'Add', [scores, each]);
   };
   return isInput
     ? {

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { mean } from '../../../../bench/quality/losses.ts';
 import { inverseLinks } from '../../../../bench/quality/routes.ts';
 import { labelColumn, type Row } from '../../../../bench/quality/table.ts';
-import { findPositiveLabel } from '../../../../src/apps/api/fitted/library-model.ts';
+import { findDecision } from '../../../../src/apps/api/fitted/decision.ts';
 import type { ShapValues } from '../../../../src/index.ts';
 import { assertSame, show } from './compare.ts';
 import { createEstimator, has, respond, toArguments, toFeatures, unlessRefused } from './job.ts';
@@ -229,7 +229,8 @@ const dependence: Law = {
       table.test.map((row) => ({ ...row, [name]: grid[at]! })),
     );
     // Of two classes, the positive one counts. A score is that of the second.
-    const isFirst = model.classes?.length === 2 && findPositiveLabel(model) === model.classes[0];
+    const isFirst =
+      model.classes?.length === 2 && findDecision(model).positive === model.classes[0];
     const read = (row: number[]) => (isFirst ? (probabilities ? 1 : -1) * row[0] : row.at(-1));
     const [actual, expected] = [found.average.at(-1)[at], mean(responses.map(read))];
     assert.ok(
