@@ -3,6 +3,7 @@
 import type { KeepOptions } from '../data/copy/copier.ts';
 import type { TableFormat } from '../base/files/output-formats.ts';
 import type { chooseMove } from './rebalance/policy.ts';
+import type { CheckDone } from './simulation/check/result.ts';
 import type { SizeEstimate } from '../data/load/spill-policy.ts';
 import type {
   Cluster,
@@ -241,6 +242,8 @@ export type SimulateJob = {
   readonly objective: number | undefined;
   /** Also predict the real time of the training on 1 to 64 hosts. */
   readonly predicts?: boolean;
+  /** Check the user's program instead: see simulation/check. */
+  readonly checks?: boolean;
 };
 
 export type InspectJob = {
@@ -543,6 +546,8 @@ export type SimulateDone = Pick<SimulateJob, 'hosts' | 'threads'> & {
   readonly traceHash: string;
 };
 
+export type { CheckDone };
+
 export type ReplayDone = {
   readonly model: string;
   readonly hosts: number;
@@ -579,7 +584,7 @@ type CommandResult =
   | { readonly command: 'inspect'; readonly files: readonly Inspection[] }
   | (MapDone & { readonly command: 'map' })
   | { readonly command: 'replay'; readonly result: ReplayDone }
-  | { readonly command: 'simulate'; readonly result: SimulateDone }
+  | { readonly command: 'simulate'; readonly result: SimulateDone | CheckDone }
   | { readonly command: 'train'; readonly result: TrainDone }
   | {
       readonly command: 'predict';

@@ -28,8 +28,10 @@ async function dispatchJob(job: Job, hooks: JobHooks): Promise<JobDone> {
     case 'recommend':
       return (await import('./recommend/job.ts')).recommendJob(job, hooks);
     case 'simulate': {
-      const { simulateJob } = await import('./simulation/simulate.ts');
-      return { command: 'simulate', result: await simulateJob(job, hooks) };
+      const simulate = job.checks
+        ? (await import('./simulation/check/job.ts')).checkProgram
+        : (await import('./simulation/simulate.ts')).simulateJob;
+      return { command: 'simulate', result: await simulate(job, hooks) };
     }
     case 'replay': {
       const { replayJob } = await import('./simulation/replay.ts');

@@ -1,11 +1,17 @@
 // Checkpoints of a user's scheduled program: what is saved without being named, and what is refused.
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { deepStrictEqual } from 'node:assert';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { fromJson, toJson } from '../../src/jobs/checkpoint/snapshot-codec.ts';
+import {
+  decodeSnapshot,
+  encodeSnapshot,
+  fromJson,
+  toJson,
+} from '../../src/jobs/checkpoint/snapshot-codec.ts';
 import { withFolder } from '../helpers/command.ts';
+import { trainUntil } from '../helpers/early-end.ts';
 import { linkPackage } from '../helpers/platform.ts';
 import {
   parseTrainJob,
@@ -119,6 +125,36 @@ test('a program that calls passed in its pull resumes with the next clock', () =
       );
     },
   ));
+
+const counting = `...stepwise(function* (ctx) {
+  yield* walkPasses(ctx, {
+    *begin() { return { pass: 0 }; },
+    *pass(state) {
+      ctx.table('w').incColumns(0, [0], [1]);
+      yield [0];
+      ctx.report({ passes: ++state.pass, sum: ctx.table('w').get(0)[0] });
+      return state.pass === 5;
+    },
+    checkpoint: () => ({}),
+  });
+})`;
+
+test('a request to end saves a checkpoint after the pass, and the next run continues there', () =>
+  withProgram(counting, async (line) => {
+    const words = line.match(/"[^"]*"|\S+/g).map((word) => word.replaceAll('"', ''));
+    words.push('--checkpoint', join(dirname(words[0]), 'state'));
+    const { done } = await trainUntil(words, 'SIGTERM');
+    assert.equal([done.stoppedEarly, done.metrics.sum], ['SIGTERM', 1]);
+    assert.is((await trainUntil(words, 'SIGTERM')).done.metrics.sum, 2);
+  }));
+
+test('a checkpoint of an earlier release that lacks a table is not trusted', () =>
+  withProgram(counting, async (line) => {
+    const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
+    const bytes = encodeSnapshot({ ...decodeSnapshot(states[2].bytes), parts: {} });
+    const resumed = await resumeTraining(line, { threads: [1] }, { ...states[2], bytes });
+    assert.is(resumed.modelHash, done.modelHash);
+  }));
 
 const schedule = "{ kind: 'cyclic', variables: 4, phaseSize: 1 }";
 for (const [state, message, before = '', fields = ''] of [

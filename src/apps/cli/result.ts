@@ -8,6 +8,7 @@ import {
   formatTable,
 } from '../../base/format.ts';
 import type {
+  CheckDone,
   Job,
   JobDone,
   ReplayDone,
@@ -18,6 +19,7 @@ import type {
 import { formatExplanation } from './explanation.ts';
 import { formatInspection } from './inspection.ts';
 import { formatPairs, metricRows, type OutputStyle } from './results/text-layout.ts';
+import { formatCheck } from './results/check.ts';
 import { formatMap } from './results/map.ts';
 import { formatPreview } from './results/preview.ts';
 import { formatRanking, withoutRanking } from './results/ranking.ts';
@@ -121,7 +123,9 @@ function formatMain(done: JobDone, job: Job, style: OutputStyle): string {
         all: job.command === 'explain' && job.ask.show !== undefined,
       });
     case 'simulate':
-      return formatSimulation(done.result);
+      return 'checks' in done.result
+        ? formatCheck(done.result, style.width)
+        : formatSimulation(done.result);
     case 'replay':
       return formatReplay(done.result);
   }
@@ -139,6 +143,11 @@ export function formatResultJson(done: JobDone): readonly string[] {
 
 const isStandardOutput = (out: string | null) =>
   out === null || /^\/(dev\/stdout|(dev|proc\/self)\/fd\/1)$/.test(out);
+
+function createCheckEvents({ checks, ...all }: CheckDone): readonly object[] {
+  const rows = checks.map((check) => ({ event: 'check', ...check }));
+  return [...rows, { event: 'done', ...all, ...(!all.passed && { exitCode: 1 }) }];
+}
 
 /** The final events of a job. `recommend` writes its own, and `predict` has none if its rows go to standard output. */
 export function createResultEvents(done: JobDone): readonly object[] {
@@ -189,6 +198,7 @@ export function createResultEvents(done: JobDone): readonly object[] {
     case 'replay':
       return [{ event: 'done', ...done.result }];
     case 'simulate': {
+      if ('checks' in done.result) return createCheckEvents(done.result);
       const { policies, ...all } = done.result;
       const rows = policies.map((policy) => ({ event: 'policy', ...policy }));
       return [...rows, { event: 'done', ...all }];

@@ -30,6 +30,18 @@ export function withScheduleScope<T>(scope: ScheduleScope, action: () => T): T {
   }
 }
 
+/** Runs a part of a scheduler, whose new schedules come from `intercept`. It may call `create` with other options. */
+export function interceptSchedules<T>(
+  intercept: (options: ScheduleOptions, create: ScheduleScope['create']) => Schedule,
+  action: () => T,
+): T {
+  const outer = holder[scopeKey]!;
+  return withScheduleScope(
+    { ...outer, create: (options) => intercept(options, outer.create) },
+    action,
+  );
+}
+
 /**
  * Creates a priority schedule that updates only weakly correlated variables at the same time. Checkpoints include it, if
  * it is created before `walkPasses` begins.

@@ -86,8 +86,9 @@ export function orphanedFault(launcher: string): Fault {
   return { code: 'ERR_PEER_LOST', message };
 }
 
-/** The exit code of a result: 0, unless the training was ended early by a request. */
+/** The exit code of a result: 0, unless the training was ended early by a request, or a check has failed. */
 export function resultExitCode(done: JobDone): number {
+  if (done.command === 'simulate' && 'checks' in done.result) return Number(!done.result.passed);
   const by = done.command === 'train' ? done.result.stoppedEarly : undefined;
   return by === undefined ? 0 : earlyEndCodes[by];
 }

@@ -59,7 +59,14 @@ function formatPolicy({ consistency, staleness }: Policy): string {
     : `${consistency}:${staleness}`;
 }
 
-function createCluster({ hosts, threads, network, push, seed, train }: SimulateJob): Cluster {
+export function createCluster({
+  hosts,
+  threads,
+  network,
+  push,
+  seed,
+  train,
+}: SimulateJob): Cluster {
   return {
     threads: Array.from({ length: hosts }, () => threads),
     faults: parseNetworkFaults(network, hosts),

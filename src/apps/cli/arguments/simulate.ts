@@ -1,6 +1,7 @@
 // perpetuum simulate: its own options, then `--`, then the training command for the simulated hosts. perpetuum replay
 // repeats a recorded run in the same way.
 import { limits } from '../../../base/limits.ts';
+import { isProgramPath } from '../../../base/program-path.ts';
 import { integer, number, text } from '../../../models/core/options/options.ts';
 import { parseNetworkFaults, parsePushMs } from '../../../engine/simulator/options.ts';
 import {
@@ -73,10 +74,30 @@ function checkSimulated({ job: { out }, watch }: TrainingRequest): void {
   }
 }
 
+/** @throws ERR_CONFIG for what `--check` would ignore */
+function checkProgramLine(
+  given: Readonly<Record<string, unknown>>,
+  { job }: TrainingRequest,
+): void {
+  if (!isProgramPath(job.model)) {
+    const rule = `--check is for a custom algorithm, got the built-in model ${job.model}`;
+    throw usageError(
+      rule,
+      'for example perpetuum simulate --check -- train ./program.mjs data.csv',
+    );
+  }
+  const unused = [
+    ...['predict', 'only', 'objective'].filter((name) => given[name] !== undefined),
+    ...(['checkpoint', 'record', 'search'] as const).filter((name) => job[name] !== undefined),
+  ];
+  if (unused.length > 0)
+    throw usageError(`--${unused[0]} has no effect with simulate --check`, `remove --${unused[0]}`);
+}
+
 export const simulate = defineWrapperCommand({
   name: 'simulate',
-  summary: 'predicts scaling to 64 hosts; compares consistency policies',
-  usage: ['simulate [options] -- train MODEL …'],
+  summary: 'predicts scaling; compares policies; checks a program',
+  usage: ['simulate [options] -- train MODEL …', 'simulate --check [options] -- train PROGRAM …'],
   about: [
     'Predicts whether more hosts will help: times the real training on 1, 2 and 8 simulated ' +
       'hosts, and extrapolates to 64. A long training is cut short after 30 s on one host, or ' +
@@ -91,6 +112,11 @@ export const simulate = defineWrapperCommand({
       'clocks; fraction of time that workers waited. The same seeds give the same trace.',
     'A scheduled algorithm (mf, lasso, logistic, mlr by default) is simulated once: ' +
       'policies do not affect it, and stragglers and packet loss only affect its time.',
+    '--check tests a custom algorithm instead. It trains on one thread, on several, on the ' +
+      'simulated hosts, and with a kill and a resume, all under bsp. It names the first table ' +
+      'row that differs, and two workers that write the same row, and then exits with code 1. ' +
+      'For a program with a schedule, it plots the objective over the updates for the random, ' +
+      'cyclic and dynamic schedules.',
   ],
   notes: [
     'HOW can be transient:4clocks:50%: the workers of one random host at a time pause for ' +
@@ -102,11 +128,13 @@ export const simulate = defineWrapperCommand({
     'simulate --predict --bandwidth 1gbit --latency 200us -- train logistic a9a.gz',
     'simulate --hosts 16 --straggler 3x --latency 1ms -- train mlr a9a.gz --solver sgd',
     'simulate --straggler transient:4clocks:50% --only essp:4 -- train mlr a9a.gz --solver sgd --max-iter 4',
+    'simulate --check --hosts 3 -- train ./program.mjs a9a.gz --max-iter 4',
   ],
   options: {
     hosts: integer('simulated hosts', { default: 4, min: 2, max: limits.workersMax }),
     threads: integer('worker threads per host', { default: 1, min: 1, max: limits.workersMax }),
     predict: switchFlag('only predict the times; do not compare policies'),
+    check: switchFlag('only check a custom algorithm: threads, hosts, resuming, schedules'),
     ...networkOptions,
     push: text("virtual duration of one partition's push", {
       placeholder: 'TIME',
@@ -126,7 +154,7 @@ export const simulate = defineWrapperCommand({
       defaultText: '1.001 × the final bsp objective',
     }),
     deadline,
-    json: switchFlag('one JSON line per policy, then a summary line'),
+    json: switchFlag('one JSON line per policy or check, then a summary line'),
   },
   wraps: ['train'],
   verb: 'simulates',
@@ -148,7 +176,8 @@ export const simulate = defineWrapperCommand({
       const rule = `--${policyOption} applies to the policy comparison, which --predict skips`;
       throw usageError(rule, 'use only one of them');
     }
-    const policies = options.predict ? [] : parsePolicies(only);
+    if (options.check) checkProgramLine(given, train);
+    const policies = options.predict || options.check ? [] : parsePolicies(only);
     const { deadlineMs = train.deadlineMs, ...request } = createJobRequest(given, {
       command: 'simulate',
       train: train.job,
@@ -159,7 +188,8 @@ export const simulate = defineWrapperCommand({
       seed,
       policies,
       objective,
-      predicts: policyOption === undefined,
+      predicts: policyOption === undefined && !options.check,
+      ...(options.check && { checks: true }),
     });
     return { ...request, deadlineMs, view: train.view, threads };
   },
