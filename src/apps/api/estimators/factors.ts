@@ -2,6 +2,7 @@
 //
 //     const model = await new PCA({ nComponents: 2 }).fit(rows); // objects, arrays, typed arrays
 //     const scores = await model.transform(rows);                   // two numbers a row
+import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import { sumOuterProducts } from '#node/models/core/predict/outer-products';
 import { dml } from '../../../models/factors/dml/model.ts';
@@ -19,13 +20,7 @@ import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { createEstimatorClass } from './estimator-class.ts';
 import { copyCodes, type CommonOptions, type FitOptions } from './estimator.ts';
 import { fitRows } from './fit-rows.ts';
-import {
-  copyParams,
-  getEstimator,
-  nameOutputs,
-  type EstimatorOf,
-  type Hyperparameters,
-} from '../fitted/fitted-params.ts';
+import { nameOutputs } from '../fitted/fitted-params.ts';
 import type { Fitted, FitSummary } from '../fitted/fitted.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { SupervisedTransformer, Transformer } from './estimator-types.ts';
@@ -40,7 +35,7 @@ import type { MetadataOptions } from '../inputs/row-values.ts';
 import { metadataKeys } from '../inputs/roles.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import { fitAndApply } from './fit-and-apply.ts';
-import { countIterations, listFeatureNames, throwMissingMember } from '../fitted/attributes.ts';
+import { countIterations, throwMissingMember } from '../fitted/attributes.ts';
 import { addOffsets } from '../../../data/offsets/saved.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
@@ -179,19 +174,9 @@ export class FactorModel {
     );
   }
 
-  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
-  get featureNamesIn(): readonly string[] {
-    return listFeatureNames(this.#predictor.fitted);
-  }
-
   /** Names for the columns of `transform`, such as `pca0` and `pca1`. */
   getFeatureNamesOut(): string[] {
     return nameOutputs(this, this.nComponents);
-  }
-
-  /** Number of input columns that the model uses. */
-  get nFeaturesIn(): number {
-    return this.featureNamesIn.length;
   }
 
   /** Number of iterations, epochs or boosting rounds of the fit. */
@@ -251,30 +236,12 @@ export class FactorModel {
   ): Promise<Metrics> {
     return (await this.#predictor.evaluate(X, y, options)).metrics;
   }
-
-  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
-  get params(): Hyperparameters {
-    return getEstimator(this).params;
-  }
-
-  /** Returns the hyperparameters, as the class that fitted this model takes them. */
-  getParams(): Hyperparameters {
-    return copyParams(this);
-  }
-
-  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<FactorModel> {
-    return getEstimator<FactorModel>(this).clone(changes);
-  }
-
-  /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
-    return this.#predictor.save(directory, options);
-  }
 }
 
+export interface FactorModel extends FittedModel {}
+addFittedMembers(FactorModel);
 declareNoOptions(FactorModel, ['transformOne']);
-declareAbortable(FactorModel, ['transform', 'score', 'save']);
+declareAbortable(FactorModel, ['transform', 'score']);
 
 /**
  * Principal component analysis: projects rows onto the directions of greatest variance. Use it to reduce many correlated

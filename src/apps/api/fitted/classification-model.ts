@@ -1,4 +1,5 @@
 // A fitted classifier: predicts many rows on threads, and one in the caller's thread.
+import { SupervisedModel } from './supervised-model.ts';
 import { assert } from '../../../base/assert.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { copyFloats, formatTruncatedList } from '../../../base/lists.ts';
@@ -12,14 +13,7 @@ import type { ShapValues } from '../../../models/explain/shap-values.ts';
 import { explainUncalibrated } from '../../../models/linear/svm/calibrated.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import type { ExplainOptions, ShapOptions } from './explain-request.ts';
-import {
-  copyParams,
-  getEstimator,
-  type EstimatorOf,
-  type Hyperparameters,
-} from './fitted-params.ts';
-import { addRowReaders, type Fitted, type FitSummary } from './fitted.ts';
-import { emptyHistory, type TrainingHistory } from '../estimators/history.ts';
+import { addRowReaders, type Fitted } from './fitted.ts';
 import type { ClassLabel, Label, LabelList } from '../inputs/labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { Predictor } from './predictor.ts';
@@ -30,17 +24,9 @@ import type { ClassificationScores } from '../metrics/scores.ts';
 import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
 import type { PredictOneOptions, PredictOptions } from '../options/predict-options.ts';
 import {
-  computeFeatureImportances,
-  countEstimators,
-  countIterations,
   createLeafFinder,
-  findBestIteration,
   isLinear,
-  listFeatureNames,
   readCoefficients,
-  readLayers,
-  readFactors,
-  readOobScore,
   readSetting,
   throwMissingMember,
 } from './attributes.ts';
@@ -53,8 +39,6 @@ import type { Explanation } from '../../../models/explain/explanation.ts';
 import type { ClassificationReport } from '../../../models/metrics/report.ts';
 import { listForestTrees, predictStages } from './ensemble-members.ts';
 import type { TreeMembers } from './tree-members.ts';
-import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
 import { truncateModel } from './truncate.ts';
@@ -88,20 +72,18 @@ function checkCalibrated(fitted: Fitted): void {
  *
  * Manual: The TypeScript guide, in `perpetuum/docs/guide/typescript-api.md`.
  */
-export class ClassificationModel<L extends ClassLabel = Label> {
+export class ClassificationModel<L extends ClassLabel = Label> extends SupervisedModel {
   /** The class labels, in the order of the predicted probabilities. */
   readonly classes: readonly L[];
-  /** Results of the training: objective, metrics, convergence and notes. */
-  readonly summary: FitSummary;
   readonly #markRow: (row: number[]) => number[];
   readonly #predictor: Predictor<L>;
 
   constructor(fitted: Fitted, options: FitOptions) {
-    const { facts, summary } = fitted;
+    super(fitted);
+    const { facts } = fitted;
     const classes = readClassLabels(facts) as readonly L[];
     this.classes = classes;
     this.#markRow = createRowMarker(classes);
-    this.summary = summary;
     this.#predictor = new Predictor<L>(this, fitted, options, {
       labels: 'class',
       read: (predictions) => copyRows(predictions, ({ best }, row) => classes[best[row]!]!),
@@ -114,25 +96,6 @@ export class ClassificationModel<L extends ClassLabel = Label> {
    */
   get coef(): number[][] {
     return readCoefficients(this.#predictor.fitted);
-  }
-
-  /** The weights of each layer of a multilayer perceptron, as inputs × units, for unscaled features. @throws ERR_CONFIG for other models */
-  get coefs(): number[][][] {
-    return readLayers(this.#predictor.fitted).coefs;
-  }
-
-  /** The biases of each layer of `coefs`. @throws ERR_CONFIG for other models */
-  get intercepts(): number[][] {
-    return readLayers(this.#predictor.fitted).intercepts;
-  }
-
-  /**
-   * The factors of a factorization machine: `nComponents` numbers for each of `columns`, or with more than two classes that many
-   * for each class in turn. The dot product of two columns' factors is the coefficient of their product in the score.
-   * Undefined for other models.
-   */
-  get factors(): Float32Array[] | undefined {
-    return readFactors(this.#predictor.fitted);
   }
 
   /** The intercepts of a linear model, one for each row of `coef`. With `fitIntercept: false`, zeros if it has `C`, else empty. */
@@ -340,58 +303,6 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     return this.#predictor.fitted.facts.operatingPoint?.threshold;
   }
 
-  /**
-   * The training and validation loss after each boosting round, epoch or iteration. Empty for models without
-   * iterations. A loaded model has it only if `fit` had a validation set or held-out rows.
-   */
-  get history(): TrainingHistory {
-    return this.#predictor.fitted.history ?? emptyHistory;
-  }
-
-  /** The training loss by epoch or round. A network without a validation set does not record its last epoch. @throws ERR_CONFIG if `history` is empty */
-  get lossCurve(): number[] {
-    return readLossCurve(this.#predictor.fitted);
-  }
-
-  /** The validation `evalMetric`, or else the loss of `evalsResult`, at `bestIteration`. @throws ERR_CONFIG as `evalsResult` does */
-  get bestScore(): number {
-    return readBestScore(this.#predictor.fitted);
-  }
-
-  /**
-   * Curves by set and metric, as in XGBoost: `validation_0.logloss` or `.rmse`. The last pair of `evalSet` has the loss and
-   * `evalMetric`, and a pair that is the training set has the loss.
-   * @throws ERR_CONFIG unless this is gradient boosting with a validation set
-   */
-  evalsResult(): Record<string, Record<string, number[]>> {
-    return readEvalsResult(this.#predictor.fitted);
-  }
-
-  /** The share of the split gain for each of `featureNamesIn`; they sum to 1. @throws ERR_CONFIG unless this is a tree model */
-  get featureImportances(): number[] {
-    return [...computeFeatureImportances(this.#predictor.fitted)];
-  }
-
-  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
-  get featureNamesIn(): readonly string[] {
-    return listFeatureNames(this.#predictor.fitted);
-  }
-
-  /** Number of input columns that the model uses. */
-  get nFeaturesIn(): number {
-    return this.featureNamesIn.length;
-  }
-
-  /** Number of iterations, epochs or boosting rounds of the fit. */
-  get nIter(): number {
-    return countIterations(this.#predictor.fitted);
-  }
-
-  /** The number of trees of a forest, or of boosting rounds after early stopping. @throws ERR_CONFIG unless this is a tree model */
-  get nEstimators(): number {
-    return countEstimators(this.#predictor.fitted);
-  }
-
   /** The trees of a forest, each as a decision tree. The forest predicts their mean. @throws ERR_CONFIG for other models */
   get estimators(): readonly (ClassificationModel<L> & TreeMembers)[] {
     const { fitted, options } = this.#predictor;
@@ -441,37 +352,6 @@ export class ClassificationModel<L extends ClassLabel = Label> {
       (fitted) => new ClassificationModel(fitted, options) as this,
     );
   }
-
-  /** The last boosting round in the model, from 0: with early stopping, the best one. @throws ERR_CONFIG for other models */
-  get bestIteration(): number {
-    return findBestIteration(this.#predictor.fitted);
-  }
-
-  /** The out-of-bag accuracy of a random forest; after a warm start on other rows, of the added trees. @throws ERR_CONFIG for other models */
-  get oobScore(): number {
-    return readOobScore(this.#predictor.fitted);
-  }
-
-  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
-  get params(): Hyperparameters {
-    return getEstimator(this).params;
-  }
-
-  /** Returns the hyperparameters, as the class that fitted this model takes them. */
-  getParams(): Hyperparameters {
-    return copyParams(this);
-  }
-
-  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<ClassificationModel<L>> {
-    return getEstimator<ClassificationModel<L>>(this).clone(changes);
-  }
-
-  /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
-    return this.#predictor.save(directory, options);
-  }
 }
 
-declareAbortable(ClassificationModel, ['save']);
 declareNoOptions(ClassificationModel, ['truncate']);

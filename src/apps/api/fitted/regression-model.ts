@@ -1,18 +1,12 @@
 // A fitted regressor. It predicts many rows on threads, or one synchronously. Linear models have coefficients.
+import { SupervisedModel } from './supervised-model.ts';
 import type { PredictionInterval } from '../../../models/anywhere/row-model.ts';
 import { configError } from '../../../base/errors.ts';
 import type { NumberPredictions, Predictions } from '../../../models/core/predict/predictions.ts';
 import type { ShapValues } from '../../../models/explain/shap-values.ts';
 import { copyNumbers, type FitOptions } from '../estimators/estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
-import {
-  copyParams,
-  getEstimator,
-  type EstimatorOf,
-  type Hyperparameters,
-} from './fitted-params.ts';
-import type { Fitted, FitSummary } from './fitted.ts';
-import { emptyHistory, type TrainingHistory } from '../estimators/history.ts';
+import type { Fitted } from './fitted.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { Predictor, missingIntervalRule } from './predictor.ts';
@@ -31,20 +25,7 @@ import {
   type PredictOneOptions,
   type PredictOptions,
 } from '../options/predict-options.ts';
-import {
-  computeFeatureImportances,
-  countEstimators,
-  countIterations,
-  createLeafFinder,
-  findBestIteration,
-  listFeatureNames,
-  readCoefficients,
-  readLayers,
-  readDualGap,
-  readFactors,
-  readOobScore,
-  readSetting,
-} from './attributes.ts';
+import { createLeafFinder, readCoefficients, readDualGap, readSetting } from './attributes.ts';
 import { addAlphas, type PathPoint } from '../../../models/core/options/options.ts';
 import type { Explanation } from '../../../models/explain/explanation.ts';
 import type { RegressionReport } from '../../../models/metrics/report.ts';
@@ -55,7 +36,6 @@ import {
   predictStages,
 } from './ensemble-members.ts';
 import type { TreeMembers } from './tree-members.ts';
-import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
@@ -100,13 +80,11 @@ function copyIntervals(predictions: Predictions): Steps<PredictionInterval[]> {
  *
  * Manual: The TypeScript guide, in `perpetuum/docs/guide/typescript-api.md`.
  */
-export class RegressionModel {
-  /** Results of the training: objective, metrics, convergence and notes. */
-  readonly summary: FitSummary;
+export class RegressionModel extends SupervisedModel {
   readonly #predictor: Predictor<number>;
 
   constructor(fitted: Fitted, options: FitOptions) {
-    this.summary = fitted.summary;
+    super(fitted);
     const kind = { labels: 'number', read: copyNumbers, optionKeys } as const;
     this.#predictor = new Predictor(this, fitted, options, kind);
   }
@@ -114,24 +92,6 @@ export class RegressionModel {
   /** The coefficients of a linear model, one for each of `columns`. @throws ERR_CONFIG for a model that is not linear */
   get coef(): number[] {
     return readCoefficients(this.#predictor.fitted)[0]!;
-  }
-
-  /** The weights of each layer of a multilayer perceptron, as inputs × units, for unscaled features. @throws ERR_CONFIG for other models */
-  get coefs(): number[][][] {
-    return readLayers(this.#predictor.fitted).coefs;
-  }
-
-  /** The biases of each layer of `coefs`. @throws ERR_CONFIG for other models */
-  get intercepts(): number[][] {
-    return readLayers(this.#predictor.fitted).intercepts;
-  }
-
-  /**
-   * The factors of a factorization machine: `nComponents` numbers for each of `columns`. The dot product of two columns'
-   * factors is the coefficient of their product. Undefined for other models.
-   */
-  get factors(): Float32Array[] | undefined {
-    return readFactors(this.#predictor.fitted);
   }
 
   /**
@@ -310,58 +270,6 @@ export class RegressionModel {
     return this.#predictor.shapValues(X, options);
   }
 
-  /**
-   * The training and validation loss after each boosting round, epoch or iteration. Empty for models without
-   * iterations. A loaded model has it only if `fit` had a validation set or held-out rows.
-   */
-  get history(): TrainingHistory {
-    return this.#predictor.fitted.history ?? emptyHistory;
-  }
-
-  /** The training loss by epoch or round. A network without a validation set does not record its last epoch. @throws ERR_CONFIG if `history` is empty */
-  get lossCurve(): number[] {
-    return readLossCurve(this.#predictor.fitted);
-  }
-
-  /** The validation `evalMetric`, or else the loss of `evalsResult`, at `bestIteration`. @throws ERR_CONFIG as `evalsResult` does */
-  get bestScore(): number {
-    return readBestScore(this.#predictor.fitted);
-  }
-
-  /**
-   * Curves by set and metric, as in XGBoost: `validation_0.logloss` or `.rmse`. The last pair of `evalSet` has the loss and
-   * `evalMetric`, and a pair that is the training set has the loss.
-   * @throws ERR_CONFIG unless this is gradient boosting with a validation set
-   */
-  evalsResult(): Record<string, Record<string, number[]>> {
-    return readEvalsResult(this.#predictor.fitted);
-  }
-
-  /** The share of the split gain for each of `featureNamesIn`; they sum to 1. @throws ERR_CONFIG unless this is a tree model */
-  get featureImportances(): number[] {
-    return [...computeFeatureImportances(this.#predictor.fitted)];
-  }
-
-  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
-  get featureNamesIn(): readonly string[] {
-    return listFeatureNames(this.#predictor.fitted);
-  }
-
-  /** Number of input columns that the model uses. */
-  get nFeaturesIn(): number {
-    return this.featureNamesIn.length;
-  }
-
-  /** Number of iterations, epochs or boosting rounds of the fit. */
-  get nIter(): number {
-    return countIterations(this.#predictor.fitted);
-  }
-
-  /** The number of trees of a forest, or of boosting rounds after early stopping. @throws ERR_CONFIG unless this is a tree model */
-  get nEstimators(): number {
-    return countEstimators(this.#predictor.fitted);
-  }
-
   /** The trees of a forest, each as a decision tree. The forest predicts their mean. @throws ERR_CONFIG for other models */
   get estimators(): readonly (RegressionModel & TreeMembers)[] {
     const { fitted, options } = this.#predictor;
@@ -406,39 +314,8 @@ export class RegressionModel {
     const { options } = this.#predictor;
     return truncateModel(this, rounds, (fitted) => new RegressionModel(fitted, options) as this);
   }
-
-  /** The last boosting round in the model, from 0: with early stopping, the best one. @throws ERR_CONFIG for other models */
-  get bestIteration(): number {
-    return findBestIteration(this.#predictor.fitted);
-  }
-
-  /** The out-of-bag R² of a random forest; after a warm start on other rows, of the added trees. @throws ERR_CONFIG for other models */
-  get oobScore(): number {
-    return readOobScore(this.#predictor.fitted);
-  }
-
-  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
-  get params(): Hyperparameters {
-    return getEstimator(this).params;
-  }
-
-  /** Returns the hyperparameters, as the class that fitted this model takes them. */
-  getParams(): Hyperparameters {
-    return copyParams(this);
-  }
-
-  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<RegressionModel> {
-    return getEstimator<RegressionModel>(this).clone(changes);
-  }
-
-  /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
-    return this.#predictor.save(directory, options);
-  }
 }
 
-declareAbortable(RegressionModel, ['save']);
 declareNoOptions(RegressionModel, ['truncate']);
 declareAbortable(RegressionModel, ['shapValues'], marginKeys);
 
