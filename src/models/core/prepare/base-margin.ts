@@ -244,7 +244,6 @@ function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
       {
         ...request,
         data: await prepare(request.data),
-        test: request.test && (await prepare(request.test, 'each test row')),
         validation:
           request.validation && (await prepare(request.validation, 'each validation row')),
       },

@@ -174,16 +174,11 @@ function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
     if (!hasNumericLabels(request.data)) return model.train(session, request);
     const scalings = await fitScalings(session, request, model.whole === true);
     const scale = (rows: Samples) => applyScalings(session.host.arena, rows, scalings);
-    const { data, test, validation } = request;
+    const { data, validation } = request;
     const { arrived } = session;
     const outcome = await model.train(
       { ...session, arrived: arrived && ((trained) => arrived(addMetadata(trained, scalings))) },
-      {
-        ...request,
-        data: scale(data),
-        test: test && scale(test),
-        validation: validation && scale(validation),
-      },
+      { ...request, data: scale(data), validation: validation && scale(validation) },
     );
     return { ...outcome, trained: addMetadata(outcome.trained, scalings) };
   };
