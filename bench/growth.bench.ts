@@ -5,6 +5,7 @@
 //   --hosts 4,16    --workers 1    --rows 256    the hosts, and the workers and training rows of each
 //   --heap load     measures the heap in these phases, instead of the loader's processor time
 //   --only-load     ends each job before it trains, which allows large shares
+//   --round-trip MS counts sequential round trips instead, on a link with this delay
 //   --sources       lists the traffic by program and collective
 //   --options="…"   further options of `train`
 import { parseArgs } from 'node:util';
@@ -22,6 +23,7 @@ const { values } = parseArgs({
     heap: { type: 'string', default: '' },
     options: { type: 'string', default: '' },
     'only-load': { type: 'boolean' },
+    'round-trip': { type: 'string' },
     sources: { type: 'boolean' },
     smoke: { type: 'boolean' },
   },
@@ -33,6 +35,7 @@ const setup = {
   rows: Number(values.rows) || undefined,
   options: values.options,
   onlyLoads: values['only-load'],
+  delay: values['round-trip'] ? { roundTripMs: +values['round-trip'] } : undefined,
 };
 
 const trafficHeader = ['messages', 'kB', 'its rank', 'over the median'];
@@ -71,6 +74,13 @@ function printPhases(name: string, all: readonly HostCounts[]): void {
   table(`${name}: the busiest host, sent plus received`, header, rows);
 }
 
+function printTrips(name: string, all: readonly HostCounts[]): void {
+  const rows = all.map(({ size, trips, tripsPerClock }) =>
+    [size, trips.start, trips.train, tripsPerClock, trips.end].map(digits),
+  );
+  table(`${name}: sequential round trips`, ['hosts', 'start', 'training', 'a clock', 'end'], rows);
+}
+
 function printSources(name: string, { size, sources }: HostCounts): void {
   const rows = sources.map(({ phase, program = 'between runs', kind, messages, bytes }) => [
     `${phase}, ${program}: ${kind}`,
@@ -89,7 +99,7 @@ for (const name of values.jobs.split(',')) {
     const all: HostCounts[] = [];
     for (const hosts of sizes)
       all.push((await measureGrowthJob(name, { ...setup, hosts, heapPhases })).counts);
-    printPhases(name, all);
+    (setup.delay ? printTrips : printPhases)(name, all);
     if (values.sources) for (const counts of all) printSources(name, counts);
   });
 }

@@ -3,11 +3,13 @@
 //
 //   host 0    work ── value ──▶ │ work ── value ──▶ │ … done ──▶ │
 //   host 1    work ── value ──▶ │ work ── fault ──▶ │            both throw host 1's fault
+//
+// The closing round, `done`, costs a wait for the network. It is left out if nothing can fail after the body's last round.
 import { concatArrays } from './concat.ts';
 import { fromFault, toFault, type Fault } from './errors.ts';
 import { limits } from './limits.ts';
 import { createValueDecoder, createValueEncoder } from './message-pack.ts';
-import { splitRange } from './ranges.ts';
+import { splitRange, type Range } from './ranges.ts';
 import type { GatherOptions, World } from './world.ts';
 import { yieldIfDue } from './run-cooperatively.ts';
 
@@ -37,6 +39,24 @@ const tags = { value: 0, fault: 1 } as const;
 const encode = (value: unknown): Uint8Array => createValueEncoder().encode(value);
 /** Copies first: decoded bytes would otherwise be views into a buffer that the hosts share. */
 const decode = (bytes: Uint8Array): unknown => createValueDecoder().decode(new Uint8Array(bytes));
+
+/** Results that are complete after their last round, and alike on all hosts. A body that returns one needs no closing round. */
+const closedResults = new WeakSet<Promise<unknown>>();
+
+function markClosed<T>(result: Promise<T>): Promise<T> {
+  closedResults.add(result);
+  return result;
+}
+
+/** The name of a host's last round. Copies of a world count their calls separately, so the next one may have the same. */
+const lastNames = new WeakMap<World['allGather'], string>();
+
+/** A host can be a round ahead of another, so successive rounds need different names. */
+function nameRound({ allGather }: World, wanted: string): string {
+  const name = lastNames.get(allGather) === wanted ? `${wanted}.0` : wanted;
+  lastNames.set(allGather, name);
+  return name;
+}
 
 /** Number of calls so far. It is the same on all hosts, since all run the same job. */
 const callCounts = new WeakMap<World, number>();
@@ -116,30 +136,46 @@ export async function passAlong(
   return unwrapMessage(message);
 }
 
-/**
- * Reduces `cells` over all hosts, in place and in rank order. Each host reduces one shard, so its traffic does not grow
- * with the hosts. `merge` adds a host's `terms` to `totals`; both begin at the cell `first`.
- */
-export async function allReduce<Cells extends Uint8Array | Int32Array | Float64Array>(
+type Cells = Uint8Array | Int32Array | Float64Array;
+type CellReduction<C> = { cells: C; merge(totals: C, terms: C, first: number): void };
+
+async function reduceCells<C extends Cells>(
   { rank, size, threads }: World,
   comm: Communicator,
-  { cells, merge }: { cells: Cells; merge(totals: Cells, terms: Cells, first: number): void },
+  { cells, merge }: CellReduction<C>,
 ): Promise<void> {
   if (size === 1) return;
-  const { buffer, byteOffset, BYTES_PER_ELEMENT: width } = cells;
+  const { buffer, byteOffset, byteLength, BYTES_PER_ELEMENT: width } = cells;
+  const view = ({ first, last }: Range) =>
+    new Uint8Array(buffer, byteOffset + first * width, (last - first) * width);
+  const Kind = cells.constructor as new (buffer: ArrayBufferLike) => C;
+  const reduce = (parts: readonly Uint8Array[], first: number) => {
+    // A copy is aligned.
+    const toCells = (bytes: Uint8Array) => new Kind(new Uint8Array(bytes).buffer);
+    const totals = toCells(parts[0]!);
+    for (const terms of parts.slice(1)) merge(totals, toCells(terms), first);
+    return new Uint8Array(totals.buffer);
+  };
+  // Two hosts send the same bytes either way.
+  if (byteLength <= limits.wireBytes && byteLength * (size - 2) <= limits.relayedBytesMax) {
+    const whole = view({ first: 0, last: cells.length });
+    return whole.set(reduce(await comm.gather(whole), 0));
+  }
   const ranges = threads.map((_, host) => splitRange(cells.length, size, host));
-  const shards = ranges.map(
-    ({ first, last }) => new Uint8Array(buffer, byteOffset + first * width, (last - first) * width),
-  );
-  const Kind = cells.constructor as new (buffer: ArrayBufferLike) => Cells;
-  // A copy is aligned.
-  const toCells = (bytes: Uint8Array) => new Kind(new Uint8Array(bytes).buffer);
-  const [head, ...others] = await comm.allToAll(shards);
-  const totals = toCells(head!);
-  for (const terms of others) merge(totals, toCells(terms), ranges[rank]!.first);
-  const reduced = await comm.gather(new Uint8Array(totals.buffer));
+  const shards = ranges.map(view);
+  const reduced = await comm.gather(reduce(await comm.allToAll(shards), ranges[rank]!.first));
   reduced.forEach((shard, host) => shards[host]!.set(shard));
 }
+
+/**
+ * Reduces `cells` over all hosts, in place and in rank order. Each host reduces one shard of a long vector, so its traffic does not
+ * grow with the hosts. A short one takes a single round. `merge` adds a host's `terms` to `totals`; both begin at the cell `first`.
+ */
+export const allReduce = <C extends Cells>(
+  world: World,
+  comm: Communicator,
+  reduction: CellReduction<C>,
+): Promise<void> => markClosed(reduceCells(world, comm, reduction));
 
 /** Replaces `bits` by their OR over all hosts. */
 export const allReduceBits = (world: World, comm: Communicator, bits: Uint8Array): Promise<void> =>
@@ -218,11 +254,13 @@ function unwrapMessage(message: Uint8Array): Uint8Array {
  *
  * All bodies must gather equally often. @throws the same fault on every host, from the lowest rank that failed
  * in the round; ERR_PEER_LOST when a host is gone.
+ * `endsWithRound`: after its last round, the body can fail only on all hosts alike.
  */
 export async function collective<T>(
   world: World,
   name: string,
   body: (comm: Communicator) => Promise<T>,
+  { endsWithRound = false } = {},
 ): Promise<T> {
   if (world.size === 1) {
     // Where several hosts would wait for each other, a single one lets its event loop turn.
@@ -239,7 +277,8 @@ export async function collective<T>(
     options?: GatherOptions,
   ) => {
     try {
-      const all = await world.allGather(`${name} ${callId}.${round++}`, bytes, options);
+      const id = nameRound(world, `${name} ${callId}.${round++}`);
+      const all = await world.allGather(id, bytes, { ...options, roundTripMs: world.roundTripMs });
       return all.map((message, rank) => (rank === world.rank ? readOwn() : unwrapMessage(message)));
     } catch (error) {
       hasFailed = true;
@@ -259,13 +298,13 @@ export async function collective<T>(
             to === only || to === world.rank ? bytes : new Uint8Array(0),
           ),
         );
-  const allGather = async <V>(value: V) => {
-    const all = await gather(encode(value));
-    return all.map((bytes) => decode(bytes) as V);
-  };
+  const allGather = <V>(value: V) =>
+    markClosed(gather(encode(value)).then((all) => all.map((bytes) => decode(bytes) as V)));
   try {
-    const result = await body({ gather, allGather, allToAll });
-    await gather(new Uint8Array(0));
+    const pending = body({ gather, allGather, allToAll });
+    const result = await pending;
+    const isClosed = round > 0 && (endsWithRound || closedResults.has(pending));
+    if (!isClosed) await gather(new Uint8Array(0));
     return result;
   } catch (error) {
     const fault = appendTag(tags.fault, encodeFault(error));

@@ -421,6 +421,8 @@ export const limits = {
   frameHeaderBytesMax: 32 * KiB,
   /** Payload of one frame between hosts: larger data is sent in chunks. */
   framePayloadBytesMax: 32 * MiB,
+  /** Probes with which a host measures its link, one each millisecond. */
+  pingsMax: 20,
   /** Data that a host accepts from one peer before its listener has consumed it. */
   windowBytes: 64 * MiB,
   /**

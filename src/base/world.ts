@@ -2,9 +2,10 @@
 // they have to agree on.
 import { hostPartitions, numberWorkers } from './assignment.ts';
 import { SystemError } from './errors.ts';
+import type { Link } from './link.ts';
 import type { Range } from './ranges.ts';
 
-export type GatherOptions = {
+export type GatherOptions = Link & {
   /** Makes it an all-to-all: host r is sent only the bytes from `ends[r − 1]` to `ends[r]`. */
   readonly ends?: readonly number[];
   /** Rank of the only host that sends. The loss of any other host is then ignored. */
@@ -23,7 +24,7 @@ export const selectMessage = (bytes: Uint8Array, to: number, { ends }: GatherOpt
 export const hasMessage = (sender: number, receiver: number, { from, to }: GatherOptions = {}) =>
   sender !== receiver && (from ?? sender) === sender && (to ?? receiver) === receiver;
 
-export type World = {
+export type World = Link & {
   readonly rank: number;
   readonly size: number;
   /** Worker threads of every host, by rank. */

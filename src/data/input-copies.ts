@@ -139,15 +139,16 @@ const fetchFromRoot = <T>({ rank, comm }: Context, value: T) =>
 
 type Pair = { readonly file: InputFile; readonly copy: InputFile | undefined };
 
-/** @throws ERR_DATA */
-async function compareContents(all: readonly Pair[], context: Context): Promise<void> {
+/** True if every host has every file. It ends with a round, so all hosts fail alike. @throws ERR_DATA */
+async function compareContents(all: readonly Pair[], context: Context): Promise<boolean> {
   const stride = Math.ceil(all.length / limits.comparedFiles);
   const sampled = all.filter((_, i) => i % stride === 0);
-  const hosts = await context.comm.gather(
-    Uint8Array.from(sampled, ({ file, copy = file }) => Number(copy.version !== file.version)),
-  );
+  const differs = sampled.map(({ file, copy = file }) => copy.version !== file.version);
+  const lacksSome = all.some(({ file, copy }) => copy?.path !== file.path);
+  const hosts = await context.comm.gather(Uint8Array.from([...differs, lacksSome], Number));
+  const haveAll = hosts.every((flags) => flags.at(-1) === 0);
   const pairs = sampled.filter((_, i) => hosts.some((isCopy) => isCopy[i]));
-  if (pairs.length === 0) return;
+  if (pairs.length === 0) return haveAll;
   const share =
     limits.comparedBytes /
     Math.max(
@@ -159,7 +160,7 @@ async function compareContents(all: readonly Pair[], context: Context): Promise<
   );
   const expected = await fetchFromRoot(context, hashes);
   const other = pairs.find((_, i) => hashes[i] && expected[i] && hashes[i] !== expected[i]);
-  if (other === undefined) return;
+  if (other === undefined) return context.comm.gather(new Uint8Array(0)).then(() => haveAll);
   const actual = `it has the same size but different content on ranks 0 and ${context.rank}`;
   throw differenceError(other.file.path, actual, context.needsAll);
 }
@@ -180,7 +181,5 @@ export async function verifyCopies(
   const pairs = (await fetchFromRoot(context, own)).flatMap((files, at) =>
     matchFiles(files, own[at] ?? [], context).map((copy, i) => ({ file: files[i]!, copy })),
   );
-  await compareContents(pairs, context);
-  const hasAll = pairs.every(({ file, copy }) => copy?.path === file.path);
-  return !(await context.comm.allGather(hasAll)).includes(false);
+  return compareContents(pairs, context);
 }

@@ -305,6 +305,7 @@ export async function measureHostTraffic(job: TrainJob, measured: MeasuredCluste
   const hosts = createJobHosts({
     createTaskRunner: createInlineLoader,
     threads,
+    roundTripMs,
     module,
     memories: upTo(size).map((rank) => (memories[rank] ??= createMemory(limits.memoryBytes))),
     runAll,

@@ -39,7 +39,14 @@ export function createProgramSimulator<Options>(name: string, program: AnyProgra
           request: request(name, options, { partitions }),
           memory: getMemory(rank),
           slowdowns: [],
-          place: { rank, size, run: 1, threads, sending: defaultSendOptions },
+          place: {
+            rank,
+            size,
+            run: 1,
+            threads,
+            sending: defaultSendOptions,
+            roundTripMs: 2 * faults.link.latencyMs,
+          },
           pushMs: (worker, clock) => 1 + ((seed + 3 * rank + 5 * worker + 7 * clock) % 11),
         }),
     );

@@ -4,6 +4,8 @@
 //   └────────────────────────────────────────────────────────────────────────────────────┤     several hosts
 //            SCORE ◀─ to refit leaves, in turns: COUNT ─▶ SUM ─▶ (all-reduce ─▶ REFINE) ◀─┘
 //
+// If every host searches all columns, an all-reduce replaces the reduce-scatter, and there is no all-gather.
+//
 // A phase is a list of independent tasks. Each worker has a queue with its share of them, and then takes from the others'
 // queues (work stealing). The last worker to finish does the serial work, and sets up the next phase. All sums are of
 // integers, so the trees do not depend on who does what. The kernel never waits: barriers are the caller's job.
@@ -35,7 +37,7 @@ function beginLeaves(g: Grower): void {
 
 /** Does the serial work after a phase, and begins the next one. */
 function endPhase(g: Grower): void {
-  const phase = g.phase, isAlone = g.hosts == 1;
+  const phase = g.phase, isAlone = !g.isDistributed;
   if (phase == PARTITION) {
     if (isAlone) preferFewerRows(g);
     beginFills(g, true);
@@ -44,7 +46,7 @@ function endPhase(g: Grower): void {
   else if (phase == SEARCH) {
     pickHostCandidates(g);
     beginPhase(g, PLAN, 0);
-    if (isAlone) endPhase(g);
+    if (g.hosts == 1) endPhase(g);
   } else if (phase == PLAN) {
     acceptCandidates(g);
     planFills(g);
@@ -63,7 +65,7 @@ function selectRequest(g: Grower, phase: i32): i32 {
   if (phase == SCORE) return DONE;
   if (phase == TERMS) return REDUCE_HISTOGRAMS;
   if (phase == SEARCH && g.hosts > 1) return GATHER_CANDIDATES;
-  if (phase == SUM && g.hosts > 1) return REDUCE_RESIDUALS;
+  if (phase == SUM && g.isDistributed) return REDUCE_RESIDUALS;
   return g.workers > 1 ? BARRIER : CONTINUE;
 }
 

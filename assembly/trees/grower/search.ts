@@ -124,7 +124,7 @@ export function searchPart(g: Grower, worker: Worker, task: i32): f64 {
   const first = countBelow(g.offsets, g.columns, <i32>start + partStart(<i32>size, parts, task % parts));
   const last = countBelow(g.offsets, g.columns, <i32>start + partStart(<i32>size, parts, task % parts + 1));
   const offset = columnOffset(g, first) - start, bytes = columnOffset(g, last) - columnOffset(g, first);
-  const sum = g.hosts > 1 ? g.reduced + <usize>index * size + offset : sumCopies(g, index, offset, bytes);
+  const sum = g.isDistributed ? g.reduced + <usize>index * size + offset : sumCopies(g, index, offset, bytes);
   boost_merge(<i32>(bytes >> 3), 1, sum, 0, node.histogram + offset, fill.sibling ? sibling.histogram + offset : 0);
   const to = g.candidates + <usize>(2 * task) * SPLIT_BYTES;
   searchNode(g, worker.scratch, node, first, last, to);

@@ -68,6 +68,8 @@ export class Grower {
   choiceCount: i32;
 
   // The division of the work. `hostColumns` and `sliceColumns` list the first column of each part, then the end.
+  /** 1 if the rows are on several hosts. If each searches all columns, `hosts` is 1 all the same. */
+  isDistributed: i32;
   host: i32;
   hosts: i32;
   hostColumns: usize;

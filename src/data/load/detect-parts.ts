@@ -21,6 +21,8 @@ export type PartShare = {
   readonly paths: readonly string[];
   /** See `LeadSource`. */
   readonly areParts: boolean;
+  /** True if other ranks than 0 have no paths, and so need nothing from it. */
+  readonly isRootOnly?: boolean;
   /** The lead, if it precedes the files of this load. */
   readonly findEarlierLead?: () => Lead;
   /** Overrides the columns of the first part. */
@@ -64,7 +66,7 @@ export async function detectShare(
   const { world, comm, pool } = session;
   const exchange = async (columns?: FirstColumns, lead?: Lead) =>
     (await comm.allGather({ columns: (await columns) ?? null, lead: (await lead) ?? null }))[0]!;
-  const received = world.rank > 0 ? exchange() : undefined;
+  const received = share.isRootOnly ? null : world.rank > 0 ? exchange() : undefined;
   const start = Promise.resolve(received).catch(() => undefined);
   let columns: FirstColumns = start.then(
     (sent) => share.knownColumns ?? sent?.columns ?? undefined,
@@ -98,6 +100,9 @@ export async function detectShare(
     all.push(inspection);
   }
   const inspections = awaitAllSettled(all);
-  await awaitAllSettled<unknown>([received ?? exchange(columns, lead), inspections]);
+  await awaitAllSettled<unknown>([
+    Promise.resolve(received === undefined ? exchange(columns, lead) : received),
+    inspections,
+  ]);
   return inspections;
 }

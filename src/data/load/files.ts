@@ -292,16 +292,29 @@ export async function parseFiles(
     ...share,
     results: results.slice(end, (end += share.tasks.length)),
   }));
-  const { files, totals, first } = await gather(summarizeShares(read)).then((hosts) =>
-    mergeReports(read, hosts, rank),
-  );
+  const mayFail =
+    results.length < outcomes.length ||
+    results.some(({ violation }) => violation !== undefined) ||
+    plans.some(({ rules }) => 'promised' in rules && rules.promised < Infinity);
+  const { files, totals, first, isClean } = await gather([
+    summarizeShares(read),
+    mayFail,
+  ] as const).then((hosts) => ({
+    ...mergeReports(
+      read,
+      hosts.map(([report]) => report),
+      rank,
+    ),
+    isClean: isDivided && hosts.every(([, hostMayFail]) => !hostMayFail),
+  }));
   const pieces = files.flatMap(locateBlocks);
   const own = await findFault(
     session,
     files,
     outcomes.find((outcome) => outcome.kind === 'failure'),
   );
-  for (const [from, found] of (isShared ? await session.comm.allGather(own) : [own]).entries()) {
+  const faults = isShared && !isClean ? await session.comm.allGather(own) : [own];
+  for (const [from, found] of faults.entries()) {
     if (found === null) continue;
     // One class too many in the lines before a violation is the earlier error.
     if (found.isViolation)

@@ -39,20 +39,32 @@ type OwnedPart = Pick<PartFile, 'path'> & {
 /** The files of a load, by path. One that is named twice is examined once. */
 type OwnedParts = ReadonlyMap<string, OwnedPart>;
 
+const isRootOnly = (parts: OwnedParts) => [...parts.values()].every(({ owner }) => owner === 0);
+
+const statSizes = ({ files }: Session, paths: readonly string[]) =>
+  Promise.all(paths.map((path) => statFileSize(files.originalPath(path))));
+
+type Copies = {
+  /** This host's names of the files. */
+  readonly copies: readonly string[];
+  /** Their sizes on rank 0. */
+  readonly expected: Awaited<ReturnType<typeof statSizes>>;
+  readonly isDivided: boolean;
+};
+
 /** Two named files may be data and labels. Joining them needs both on one host. */
 const mayHaveLabelFile = (parts: readonly PartFile[], { purpose }: ProbeRequest) =>
   purpose === 'samples' && parts.length === 2 && parts.every(({ inner }) => inner === undefined);
 
-/** Divides the files by their sizes. Rank 0 owns those that their host lacks. `copies`: this host's names of them. */
+/** Divides the files by their sizes. Rank 0 owns those that their host lacks. */
 async function assignOwners(
   session: Session,
   parts: readonly PartFile[],
-  { copies, isDivided }: { readonly copies: readonly string[]; readonly isDivided: boolean },
+  { copies, expected, isDivided }: Copies,
 ): Promise<OwnedParts> {
   const { world, comm, files } = session;
-  const sizes = await Promise.all(copies.map((path) => statFileSize(files.originalPath(path))));
+  const sizes = world.rank === 0 ? expected : await statSizes(session, copies);
   const mayOwn = isDivided && copies.every((path, i) => path === parts[i]!.path);
-  const expected = await session.broadcast(() => Promise.resolve(sizes));
   const weights = expected.map((bytes, i) => {
     if (typeof bytes !== 'number') return 0;
     requireSameSize({ path: parts[i]!.path, bytes }, { rank: world.rank, size: sizes[i]! });
@@ -65,7 +77,7 @@ async function assignOwners(
     ranks,
     (rank, i) => rank === world.rank && !(mayOwn && sizes[i] === weights[i]),
   );
-  const declined = new Set((await comm.allGather(lacking)).flat());
+  const declined = new Set(parts.length > 1 ? (await comm.allGather(lacking)).flat() : []);
   const owned = parts.map(({ path }, i) => {
     const owner = i === 0 || declined.has(i) ? 0 : ranks[i]!;
     return {
@@ -103,9 +115,8 @@ async function exchangeInspections(
   const files = own.map(({ probe }) => numbers.get(probe.path)!);
   numbers.clear();
   const outlines = own.map((one) => withPath(toOutline(one), ''));
-  const base = await session.broadcast(() =>
-    Promise.resolve(outlines.find(({ probe }) => !hasNoRows(probe)) ?? null),
-  );
+  const findBase = () => Promise.resolve(outlines.find(({ probe }) => !hasNoRows(probe)) ?? null);
+  const base = parts.size > 1 ? await session.broadcast(findBase) : null;
   const hosts = await comm.allGather({ files, deltas: encodeDeltas(base, outlines), notes });
   if (world.rank === 0) hosts.flatMap((host) => host.notes).forEach(session.notify);
   return hosts.flatMap((host, rank) =>
@@ -140,6 +151,7 @@ async function detectParts(
   const paths = own.map(({ path }) => path);
   const share = {
     paths,
+    isRootOnly: isRootOnly(parts),
     areParts: tableStart !== undefined || areParts,
     findEarlierLead: once(() => findEarlierLead(session, paths, request)),
   };
@@ -194,7 +206,7 @@ async function linkParts(
 ): Promise<void> {
   const { world, files, texts, whole } = session;
   // Unpacking again costs less than receiving all of the text, or than one host sending it to all.
-  const mayUnpack = whole || [...parts.values()].every(({ owner }) => owner === 0);
+  const mayUnpack = whole || isRootOnly(parts);
   const link = async ({ probe, place, packing, known, table }: FileInspection) => {
     const { path, owner, copy } = parts.get(probe.path)!;
     const text = texts.of(path);
@@ -223,13 +235,15 @@ export async function probeParts(
   request: ProbeRequest,
 ): Promise<readonly FileInspection[]> {
   const { world, files, notify } = session;
-  const { listed, isExpanded } = await session.broadcast(async () => {
+  const { listed, isExpanded, expected } = await session.broadcast(async () => {
     const all = await expandParts(named, { ...files, notify });
-    return { listed: all, isExpanded: all.some(({ path }, i) => path !== named[i]) };
+    const paths = all.map(({ path }) => path);
+    const isExpanded = paths.some((path, i) => path !== named[i]);
+    return { listed: all, isExpanded, expected: await statSizes(session, paths) };
   });
   const copies = listed.map(({ path }, i) => (isExpanded ? path : (named[i] ?? path)));
   const mayJoin = mayHaveLabelFile(listed, request);
-  const parts = await assignOwners(session, listed, { copies, isDivided: !mayJoin });
+  const parts = await assignOwners(session, listed, { copies, expected, isDivided: !mayJoin });
   const separate = await detectParts(
     session,
     { parts, areParts: arePartsOfTable(listed) },

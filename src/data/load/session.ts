@@ -313,7 +313,7 @@ async function retryOnAnomalies<R>(
     assert(attempts <= ATTEMPTS_MAX, 'text that was written again has no oddities');
     const mark = arena.mark();
     try {
-      const { result, odd } = await collective(world, 'load', attempt);
+      const { result, odd } = await collective(world, 'load', attempt, { endsWithRound: true });
       if (!odd) return result;
     } catch (error) {
       // These failures do not depend on the text of a file, and are the same on all hosts.

@@ -38,8 +38,8 @@ export type Exchange = SpanHost & {
   readonly rowBytes: number;
 };
 
-/** Maximum moves of a round for each host, so that the event loop runs often. */
-const roundMovesMax = 4096;
+/** Maximum moves of a round for each host, so that the event loop runs often. Between hosts, each round waits for the network. */
+const countMaxMoves = (hosts: number) => (hosts > 1 ? 32_768 : 4096);
 
 const findHost = (rowEnds: readonly number[], row: number) => lowerBound(rowEnds, row + 1);
 
@@ -62,7 +62,7 @@ function* listRounds(exchange: Exchange): Generator<readonly Move[]> {
     for (const move of group) {
       if (isLocal(move.from, move.count) || isLocal(move.to, move.count)) round.push(move);
       const sender = findHost(rowEnds, move.from);
-      sent[sender]! += Math.max(move.count * rowBytes, budget / roundMovesMax);
+      sent[sender]! += Math.max(move.count * rowBytes, budget / countMaxMoves(rowEnds.length));
       isFull ||= sent[sender]! >= budget;
     }
   }

@@ -1,5 +1,6 @@
 // What the collective algorithms need from the runtime: a barrier and a notice board for the workers of a host, and an
 // exchange of messages with the other hosts. The algorithms are generators that yield whatever these ports yield.
+import type { Link } from '../../base/link.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
@@ -46,6 +47,7 @@ export type Group<Wait> = Barriers<Wait> & {
   /** Each host's range of global worker numbers. */
   readonly hosts: readonly Range[];
   readonly topology: Topology;
+  readonly link: Link;
   /** This worker's number on its host. Worker 0 is the leader: it alone exchanges messages. */
   readonly member: number;
   /** Number of this host's workers that take part. */

@@ -1,5 +1,6 @@
 // Who exchanges with whom in a collective. Up to 8 hosts exchange directly. More are divided into 4 groups of consecutive
-// ranks, recursively, so a host has about 4 log₄ n partners instead of n − 1.
+// ranks, recursively, so a host has about 4 log₄ n partners instead of n − 1. On a slow link a hop costs more than
+// the further messages, so more hosts exchange directly.
 //
 // A vector has one shard for each host. In every group, each shard has one holder. A reduce-scatter on 16 hosts:
 //
@@ -9,6 +10,7 @@
 //
 // An all-gather takes the same routes backwards. Groups are split as the reduction tree is, so with 2^d equal hosts each
 // group has one node of it.
+import { estimateMs, type Link } from '../../base/link.ts';
 import { upTo } from '../../base/lists.ts';
 import { findPartIndex, splitRange, type Range } from '../../base/ranges.ts';
 
@@ -47,13 +49,15 @@ const rotate = <T>(list: readonly T[], first: number) => [
   ...list.slice(0, first),
 ];
 
-function planLevels(rank: number, size: number, route: Router): readonly Level[] {
+type Place = Readonly<Record<'rank' | 'size', number>>;
+
+function planLevels({ rank, size }: Place, directMax: number, route: Router): readonly Level[] {
   const levels: Level[] = [];
   for (let groups = 1, isLowest = size === 1; !isLowest; groups *= radix) {
     const index = findPartIndex(size, groups, rank);
     const group = splitRange(size, groups, index);
     const ranks = listRanks(group);
-    isLowest = size <= groups * directHostsMax;
+    isLowest = size <= groups * directMax;
     const subgroups = isLowest
       ? ranks.map((first) => ({ first, last: first + 1 }))
       : upTo(radix).map((i) => splitRange(size, groups * radix, index * radix + i));
@@ -75,27 +79,60 @@ function planLevels(rank: number, size: number, route: Router): readonly Level[]
   return levels;
 }
 
-/** The levels of a host, from the lowest. With `whole`, every host holds all shards: that suits a short all-reduce. */
-export type Topology = Readonly<Record<'sharded' | 'whole', readonly Level[]>>;
-
-export function planTopology(rank: number, size: number): Topology {
-  const findShards = ({ first, last }: Range, host: number) =>
-    splitRange(size, last - first, host - first);
-  return {
-    sharded: planLevels(rank, size, ({ subgroup, group }, from, to) => {
-      const [held, needed] = [findShards(subgroup, from), findShards(group, to)];
-      return { first: Math.max(held.first, needed.first), last: Math.min(held.last, needed.last) };
-    }),
-    whole: planLevels(rank, size, ({ subgroup: { first, last } }, from, to) => ({
-      first: 0,
-      last: (to - from) % (last - first) === 0 ? size : 0,
-    })),
-  };
-}
-
 /** About how many hosts each one exchanges with, over all levels. */
 export const countPartners = (size: number): number =>
   size <= directHostsMax ? size - 1 : radix - 1 + countPartners(Math.ceil(size / radix));
+
+export const countLevels = (size: number): number =>
+  size <= directHostsMax ? 1 : 1 + countLevels(Math.ceil(size / radix));
+
+/** The hops and messages of an exchange of shards: in levels, or directly if that is faster. The bytes are the same. */
+export function chooseShardRoutes(size: number, link: Link) {
+  const inLevels = { hops: countLevels(size), messages: countPartners(size) };
+  const direct = { hops: 1, messages: size - 1 };
+  return estimateMs(link, direct) < estimateMs(link, inLevels) ? direct : inLevels;
+}
+
+/**
+ * The levels of a host, from the lowest. With `whole`, every host holds all shards: that suits a short all-reduce. `flat` is
+ * the same in a single level.
+ */
+export type Topology = Readonly<Record<'sharded' | 'whole' | 'flat', readonly Level[]>>;
+
+export function planTopology(rank: number, size: number, link: Link = {}): Topology {
+  const findShards = ({ first, last }: Range, host: number) =>
+    splitRange(size, last - first, host - first);
+  const routeWhole: Router = ({ subgroup: { first, last } }, from, to) => ({
+    first: 0,
+    last: (to - from) % (last - first) === 0 ? size : 0,
+  });
+  const directMax = chooseShardRoutes(size, link).hops === 1 ? size : directHostsMax;
+  return {
+    sharded: planLevels({ rank, size }, directMax, ({ subgroup, group }, from, to) => {
+      const [held, needed] = [findShards(subgroup, from), findShards(group, to)];
+      return { first: Math.max(held.first, needed.first), last: Math.min(held.last, needed.last) };
+    }),
+    whole: planLevels({ rank, size }, directHostsMax, routeWhole),
+    flat: planLevels({ rank, size }, size, routeWhole),
+  };
+}
+
+/** On a fast link, sending this many bytes costs a host about as much as a second exchange. */
+const exchangeBytes = 128 * 1024;
+
+/**
+ * The fastest way to all-reduce `bytes` (Thakur, Rabenseifner and Gropp 2005). `sharded` is a reduce-scatter and an all-gather.
+ * Otherwise every host adds up the whole vector.
+ */
+export function chooseAllReduce(size: number, bytes: number, link: Link): keyof Topology {
+  const [{ hops, messages }, partners] = [chooseShardRoutes(size, link), countPartners(size)];
+  const sharded = { hops: 2 * hops, messages, bytes: exchangeBytes };
+  const whole = { hops: countLevels(size), messages: partners, bytes: partners * bytes };
+  const flat = { hops: 1, messages: size - 1, bytes: (size - 1) * bytes };
+  const [shardedMs, wholeMs, flatMs] = [sharded, whole, flat].map((way) => estimateMs(link, way));
+  if (shardedMs! < Math.min(wholeMs!, flatMs!)) return 'sharded';
+  return flatMs! < wholeMs! ? 'flat' : 'whole';
+}
 
 /** The routes of a level on which a host receives. */
 export const listReceives = ({ sources }: Level): readonly Route[] =>

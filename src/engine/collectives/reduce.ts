@@ -12,7 +12,7 @@ import { splitRange, type Range } from '../../base/ranges.ts';
 import { align } from '../memory/address.ts';
 import { allGather } from './gather.ts';
 import type { Group, Lists, Transfer } from './group.ts';
-import { countPartners, type Level } from './levels.ts';
+import { chooseAllReduce, type Level } from './levels.ts';
 import { elementBytes, evenShards } from './operations.ts';
 import type { PartialSum, Reduction, Shards } from './operations.ts';
 import { listRoots, mergeTerms, selectAddKernel } from './reduction-tree.ts';
@@ -34,9 +34,6 @@ type Task = {
 
 /** The largest nodes of a group of hosts, as far as this host holds them. Each address is that of the first of `elements`. */
 type Sums = { readonly nodes: readonly PartialSum[]; readonly elements: Range };
-
-/** If a host would send at most this many bytes, an all-reduce needs no gather: every host adds up the whole vector. */
-const wholeBytesMax = 128 * 1024;
 
 /** The leader adds vectors of up to this size alone. That is faster than a second barrier, and than planning on each worker. */
 export const leaderSumBytes = 32 * 1024;
@@ -235,9 +232,9 @@ export function* allReduce<Wait>(
   const { type, length, into, sparse = false } = reduction;
   const size = elementBytes[type];
   const shards = evenShards(length, group.hosts.length);
-  if (length * size * countPartners(group.hosts.length) <= wholeBytesMax) {
-    return yield* reduceShards(group, { reduction, shards, levels: group.topology.whole });
-  }
+  const way = chooseAllReduce(group.hosts.length, length * size, group.link);
+  if (way !== 'sharded')
+    return yield* reduceShards(group, { reduction, shards, levels: group.topology[way] });
   yield* reduceScatter(group, { ...reduction, into: into + shards[group.rank]! * size }, shards);
   yield* allGather(group, { at: into, shards: shards.map((first) => first * size), sparse });
 }

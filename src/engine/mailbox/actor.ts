@@ -5,11 +5,12 @@ import { isArrayBuffer, isError } from '../../base/built-ins.ts';
 import { assert } from '../../base/assert.ts';
 import { SystemError, toFault, type Fault } from '../../base/errors.ts';
 import { freeBuffer } from '../../base/free.ts';
-import type { HostFile, GatherOptions } from '../../base/world.ts';
+import type { HostFile, GatherOptions, World } from '../../base/world.ts';
 import type { LinkStatistics } from '../transport/network.ts';
 import { joinMesh, type Mesh, type MeshOptions } from '../transport/tcp/mesh.ts';
 import { createActor, type Actor, type Boot, type Outcome } from '../runtime/actor.ts';
 import { PacketDispatcher } from './dispatcher.ts';
+import { measureRoundTrip } from './ping.ts';
 import type { Participant } from './participant.ts';
 import type { ClockStatus } from './clock-status.ts';
 import { runMailbox, type MailboxSummary } from './run.ts';
@@ -20,7 +21,12 @@ type JoinResult = { readonly threads: readonly number[] };
 export type JoinOptions = Omit<MeshOptions, 'onListening' | 'log'>;
 
 /** Callbacks while a host joins. They are proxies of functions on the supervisor's thread. */
-export type JoinCallbacks = { listening(port: number): void; log(line: string): void };
+export type JoinCallbacks = {
+  listening(port: number): void;
+  log(line: string): void;
+  /** The first collective of the job, which the supervisor calls. */
+  met?(world: World): Promise<void>;
+};
 
 /** Reads bytes of a file of this host, for another host. */
 async function readFileChunk(path: string, from: number, bytes: number): Promise<Uint8Array> {
@@ -55,6 +61,8 @@ export type MailboxActor = Actor<MailboxSummary> & {
     bytes: Uint8Array,
     receivers?: GatherOptions,
   ): Promise<Outcome<readonly Uint8Array[]>>;
+  /** The round trip to the next rank. Together, these links cross every border between two sites. */
+  measureLink(): Promise<Outcome<number>>;
   /** See World.readRemote. */
   read(file: HostFile, from: number, bytes: number): Promise<Outcome<Uint8Array>>;
   statistics(): Promise<Outcome<readonly LinkStatistics[]>>;
@@ -125,6 +133,11 @@ export function createMailboxActor(boot: Boot, transfer: Transfer): MailboxActor
       const buffers = value.flatMap(({ buffer }) => (isArrayBuffer(buffer) ? [buffer] : []));
       return transfer({ ok: true, value }, buffers);
     },
+    measureLink: () =>
+      toOutcome(() => {
+        const { mesh, link } = requireJoined();
+        return measureRoundTrip(() => link.ping((mesh.rank + 1) % mesh.size));
+      }),
     read: (file, from, bytes) => toOutcome(() => requireJoined().link.read(file, from, bytes)),
     statistics: () => Promise.resolve({ ok: true, value: joined?.link.statistics ?? [] }),
     report() {

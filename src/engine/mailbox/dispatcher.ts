@@ -8,7 +8,12 @@ import { upTo } from '../../base/lists.ts';
 import { hasMessage, type HostFile, selectMessage, type GatherOptions } from '../../base/world.ts';
 import type { LinkStatistics, Network, NetworkListener, Packet } from '../transport/network.ts';
 import { acquirePayloadCopy } from '../transport/payloads.ts';
-import { GatherRelay, type BundleMessage, type RelayOutput } from './gather-relay.ts';
+import {
+  chooseGatherRoutes,
+  GatherRelay,
+  type BundleMessage,
+  type RelayOutput,
+} from './gather-relay.ts';
 import type { PeerMessage, RouterMessage } from './messages.ts';
 
 /** A chunk of one host's part of a gather. */
@@ -33,6 +38,7 @@ type LinkMessage =
   | BundleMessage
   | ReadMessage
   | BytesMessage
+  | { readonly kind: 'ping'; readonly id: number }
   | PeerMessage
   | RouterMessage;
 
@@ -131,9 +137,10 @@ export class PacketDispatcher implements NetworkListener {
     });
     const parts = upTo(size).map((to) => selectMessage(bytes, to, options));
     // A broadcast must not depend on relays: it survives the loss of any host but its sender.
-    if (from === undefined) this.#applyRelayed(name, this.#relay.start(name, parts));
+    const relays = from === undefined && chooseGatherRoutes(size, options).hops > 1;
+    if (relays) this.#applyRelayed(name, this.#relay.start(name, parts));
     const sent = parts.map(async (part, to) => {
-      const isRelayed = from === undefined && this.#relay.carries(part);
+      const isRelayed = relays && this.#relay.carries(part);
       if (hasMessage(rank, to, options) && !isRelayed && !this.#lost.has(to))
         await this.#sendPart(to, name, part);
     });
@@ -156,12 +163,21 @@ export class PacketDispatcher implements NetworkListener {
     return Buffer.concat(chunks);
   }
 
+  /** Resolves when host `rank` has answered. It does so at any time. */
+  ping(rank: number): Promise<unknown> {
+    return this.#request(rank, (id) => ({ kind: 'ping', id }));
+  }
+
   #readChunk({ rank, path }: HostFile, offset: number, bytes: number): Promise<Uint8Array> {
+    return this.#request(rank, (id) => ({ kind: 'read', id, path, offset, bytes }));
+  }
+
+  #request(rank: number, createHeader: (id: number) => LinkMessage): Promise<Uint8Array> {
     const lost = this.#lost.get(rank);
     if (lost !== undefined) return Promise.reject(fromFault(lost));
     this.#readId += 1;
     const id = this.#readId;
-    this.#send(rank, { kind: 'read', id, path, offset, bytes });
+    this.#send(rank, createHeader(id));
     return new Promise((resolve, reject) => this.#reads.set(id, { rank, resolve, reject }));
   }
 
@@ -188,6 +204,7 @@ export class PacketDispatcher implements NetworkListener {
   packet(from: number, packet: Packet): void {
     const header = packet.header as LinkMessage;
     if (header.kind === 'read') void this.#serveRead(from, header);
+    else if (header.kind === 'ping') this.#send(from, { kind: 'bytes', id: header.id });
     else if (header.kind === 'bytes') this.#resolveRead(header, packet.payload);
     else if (header.kind === 'gather') {
       this.#receiveChunk(from, header, packet.payload);

@@ -10,6 +10,7 @@
 // send a fault instead of its part. Pure.
 import { concatArrays } from '../../base/concat.ts';
 import { limits } from '../../base/limits.ts';
+import { estimateMs, type Link } from '../../base/link.ts';
 import { upTo } from '../../base/lists.ts';
 import { findPartIndex, splitRange } from '../../base/ranges.ts';
 import { directHostsMax } from '../collectives/levels.ts';
@@ -33,9 +34,15 @@ export type RelayOutput =
 const countGroups = (size: number) =>
   Math.min(Math.floor(Math.sqrt(size)), Math.ceil(size / directHostsMax));
 
-/** About how many packets a host sends in a gather of short parts. */
-export const countGatherPartners = (size: number): number =>
-  Math.ceil(size / countGroups(size)) + countGroups(size) - 2;
+/** The hops of a gather of short parts, and about how many packets a host sends. On a slow link, parts are not relayed. */
+export function chooseGatherRoutes(size: number, link: Link) {
+  const relayed = {
+    hops: 2,
+    messages: Math.ceil(size / countGroups(size)) + countGroups(size) - 2,
+  };
+  const direct = { hops: 1, messages: size - 1 };
+  return estimateMs(link, direct) <= estimateMs(link, relayed) ? direct : relayed;
+}
 
 function listGroup(size: number, rank: number): readonly number[] {
   const groups = countGroups(size);
@@ -76,7 +83,7 @@ export class GatherRelay {
 
   /** False for a part that the caller must send itself. */
   carries({ length }: Uint8Array): boolean {
-    return this.#group.length < this.#size && length <= limits.relayedBytesMax;
+    return length <= limits.relayedBytesMax;
   }
 
   /**
@@ -84,7 +91,6 @@ export class GatherRelay {
    * forwarded everything, and may leave.
    */
   start(name: string, parts: readonly Uint8Array[]): readonly RelayOutput[] {
-    if (this.#group.length === this.#size) return [];
     const isShared = parts.every((part) => part === parts[0]);
     return this.#group.flatMap((to) => {
       const selected = (isShared ? [to] : this.#listClients(to)).map((client) => parts[client]!);

@@ -1,4 +1,5 @@
 // What the library's own layers need from a program or its context, beyond the public types.
+import type { Link } from '../../base/link.ts';
 import type { Kernels } from '../memory/signatures.ts';
 import type { TableSpec } from '../parameter-server/types.ts';
 import type { Parts, Plain } from './pass-state.ts';
@@ -12,6 +13,13 @@ export const withInternalKernels = (kernels: Kernels): object => ({ [kernelsKey]
 /** All kernels. In a custom program, `ctx.kernels` has only the stable ones. */
 export const getInternalKernels = (ctx: Pick<Context<unknown>, 'kernels'>): Kernels =>
   Reflect.get(ctx, kernelsKey) as Kernels;
+
+const linkKey = Symbol.for('perpetuum.link');
+
+export const withLink = (link: Link = {}): object => ({ [linkKey]: link });
+
+/** The link between the hosts of the run. It may decide how something is computed, never what. */
+export const getLink = (ctx: object): Link => Reflect.get(ctx, linkKey) as Link;
 
 const skipClockKey = Symbol.for('perpetuum.skipClock');
 

@@ -25,7 +25,7 @@ import { runtimeScratch, programScratch } from './scratch.ts';
 import { toProgress } from './progress-values.ts';
 import { listHostWorkers, ledgerTable, type RunPlan } from './plan.ts';
 import { openShardedState } from './spaces.ts';
-import { withInternalKernels, withSupervisorCall } from '../program/internals.ts';
+import { withInternalKernels, withLink, withSupervisorCall } from '../program/internals.ts';
 import type { FileRequest, Snapshot } from '../program/passes.ts';
 import type { AnyProgram, Context } from '../program/program.ts';
 
@@ -124,6 +124,7 @@ export function createContext(
   return {
     ...createSetup(plan),
     ...withInternalKernels(kernels),
+    ...withLink(plan.cluster),
     ...withSupervisorCall(actor.callSupervisor),
     arena,
     kernels: 'builtIn' in plan.program ? kernels : selectStableKernels(kernels),

@@ -34,8 +34,8 @@ export function splitClock(
   return { communicationMs: idleMs - waitingMs, waitingMs };
 }
 
-/** Splits the waits of a data-parallel run: they count as communication as far as the mailbox was busy. */
-export function splitWaits(waitedMs: number, mailboxBusyMs: number): IdleTime {
-  const communicationMs = Math.min(waitedMs, mailboxBusyMs);
+/** Splits waits for other hosts. `networkMs`: as much of them as the link's delay and a busy mailbox can explain. */
+export function splitWaits(waitedMs: number, networkMs: number): IdleTime {
+  const communicationMs = Math.min(waitedMs, networkMs);
   return { communicationMs, waitingMs: waitedMs - communicationMs };
 }

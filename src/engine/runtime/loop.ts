@@ -1,5 +1,6 @@
 // An actor's loop is a generator. It yields conditions to wait for, and notices of finished pushes. A real thread
 // blocks on the conditions (runLoop); the simulator advances virtual time instead (src/engine/simulator).
+import { countLevels } from '../collectives/levels.ts';
 import { Stopped, type Activity } from '../parameter-server/control.ts';
 import type { ProgramActorContext } from './context.ts';
 
@@ -22,13 +23,16 @@ export type Loop<Summary> = {
   summary(stopped: boolean): Summary;
 };
 
-/** Runs a loop to its end, or until the run is stopped. Blocks its thread. */
+/** Runs a loop to its end, or until the run is stopped. Blocks its thread. `delayedMs`: the part of `waitedMs` that the link explains. */
 export function runLoop<Summary>(
   { control, thread, gauge, nowMs, plan }: ProgramActorContext,
   loop: Loop<Summary>,
-): Summary & { readonly waitedMs: number } {
+): Summary & Readonly<Record<'waitedMs' | 'delayedMs', number>> {
   const isTimed = gauge !== undefined || plan.cluster !== undefined;
-  let waitedMs = 0;
+  const { size = 1, roundTripMs = 0 } = plan.cluster ?? {};
+  // Updates travel to their owner and back, in each level of the hosts.
+  const exchangeMs = countLevels(size) * roundTripMs;
+  let [waitedMs, delayedMs] = [0, 0];
   try {
     for (const step of loop.steps) {
       if (control.stopped()) throw new Stopped();
@@ -39,11 +43,12 @@ export function runLoop<Summary>(
       control.waitUntil(thread, step.isReady, step.pollMs);
       const ms = isTimed ? nowMs() - sinceMs : 0;
       waitedMs += ms;
+      delayedMs += Math.min(ms, exchangeMs);
       gauge?.waited(ms);
     }
   } catch (thrown) {
     if (!(thrown instanceof Stopped)) throw thrown;
-    return { ...loop.summary(true), waitedMs };
+    return { ...loop.summary(true), waitedMs, delayedMs };
   }
-  return { ...loop.summary(false), waitedMs };
+  return { ...loop.summary(false), waitedMs, delayedMs };
 }

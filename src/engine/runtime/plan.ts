@@ -1,6 +1,7 @@
 // The plan of a run: everything a thread needs to take part, as plain data. The supervisor makes it
 // once (planner.ts), and actors receive it by structured clone. Large data stays in shared memory.
 import { workerPartitions, type HostWorkers } from '../../base/assignment.ts';
+import type { Link } from '../../base/link.ts';
 import type { Dataset } from '../dataset/dataset.ts';
 import type { Arena } from '../memory/arena.ts';
 import { createGuardedArena } from '../memory/guards.ts';
@@ -139,7 +140,7 @@ export const defaultSendOptions: SendOptions = {
   encoding: 'full',
 };
 
-export type ClusterPlan = {
+export type ClusterPlan = Link & {
   readonly rank: number;
   readonly size: number;
   /** Number of the run in its job: the same on every host. */
@@ -244,7 +245,7 @@ export type RunRequest = Omit<RunPlan, PlannedKey> & {
 };
 
 /** The hosts of a run, as its plan needs to know them. */
-export type ClusterInfo = Pick<ClusterPlan, 'rank' | 'size' | 'run' | 'sending'> & {
+export type ClusterInfo = Pick<ClusterPlan, 'rank' | 'size' | 'run' | 'sending' | 'roundTripMs'> & {
   /** Worker threads by rank. */
   readonly threads: readonly number[];
 };

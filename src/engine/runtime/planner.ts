@@ -266,6 +266,7 @@ function allocatePlan(
     size: topology.size,
     run: topology.run,
     sending: topology.sending,
+    roundTripMs: topology.roundTripMs,
     firstWorker: hosts[topology.rank]?.first ?? 0,
     workers: total,
     hosts,

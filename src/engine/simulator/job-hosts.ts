@@ -3,6 +3,7 @@
 // requested it, and then executes on virtual time (simulated-runs.ts) or from a recording (replayed-runs.ts).
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
+import type { Link } from '../../base/link.ts';
 import { hasMessage, selectMessage, type World } from '../../base/world.ts';
 import type { Arena } from '../memory/arena.ts';
 import { instantiateKernels } from '../memory/kernels.ts';
@@ -25,7 +26,7 @@ export type HostRun = {
   readonly hooks: RunHooks;
 };
 
-export type HostsOptions = {
+export type HostsOptions = Link & {
   readonly createTaskRunner: CreateTaskRunner;
   /** Worker threads by rank. */
   readonly threads: readonly number[];
@@ -130,6 +131,7 @@ export function createJobHosts(options: HostsOptions): readonly JobHost[] {
       rank,
       size,
       threads,
+      roundTripMs: options.roundTripMs,
       allGather: async (name, bytes, gatherOptions) => {
         const copy = bytes.slice();
         const senders = await gathers.arrive(name, rank, (to) =>

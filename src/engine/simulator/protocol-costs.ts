@@ -1,8 +1,9 @@
 // How the packets and the latency of each protocol depend on the number of hosts. src/jobs/scaling extrapolates with it.
+import type { Link } from '../../base/link.ts';
 import { maxBy, upTo } from '../../base/lists.ts';
-import { countPartners, directHostsMax, planTopology } from '../collectives/levels.ts';
+import { chooseShardRoutes, directHostsMax } from '../collectives/levels.ts';
 import { findTreeNode as findControlNode } from '../mailbox/control-tree.ts';
-import { countGatherPartners } from '../mailbox/gather-relay.ts';
+import { chooseGatherRoutes } from '../mailbox/gather-relay.ts';
 import { usesRounds } from '../mailbox/round-plan.ts';
 import { findTreeNode as findMergeNode } from '../parameter-server/replicas/merge-tree.ts';
 import { readsOnlyReplicas, type RunPlan } from '../runtime/plan.ts';
@@ -11,8 +12,10 @@ import { readsOnlyReplicas, type RunPlan } from '../runtime/plan.ts';
 export const protocols = ['collectives', 'replicas', 'shards', 'rounds', 'gathers'] as const;
 export type Protocol = (typeof protocols)[number];
 
-/** `packets`: of the busiest host, in the direction that has more. */
-export type ProtocolCounts = Readonly<Record<'packets' | 'clocks', number>>;
+/** `packets`: of the busiest host, in the direction that has more. `waitedMs`: of an average worker, if it is known. */
+export type ProtocolCounts = Readonly<Record<'packets' | 'clocks', number>> & {
+  readonly waitedMs?: number;
+};
 
 /** Judged for the smallest predicted cluster that exchanges in levels. */
 export function findProtocol(plan: RunPlan): Protocol {
@@ -42,15 +45,19 @@ function measureDepth(hosts: number, findNode: (rank: number) => { parent: numbe
 export function describeProtocol(
   protocol: Protocol,
   hosts: number,
+  link: Link,
 ): Readonly<Record<'clock' | 'exchange', Cost>> {
-  const inLevels = { packets: countPartners(hosts), hops: planTopology(0, hosts).sharded.length };
+  const toCost = ({ messages, hops }: ReturnType<typeof chooseShardRoutes>) => ({
+    packets: messages,
+    hops,
+  });
   switch (protocol) {
     case 'collectives': {
       const workers = upTo(hosts).map((first) => ({ first, last: first + 1 }));
-      const findNode = (rank: number) => findControlNode({ rank, hosts: workers });
+      const findNode = (rank: number) => findControlNode({ ...link, rank, hosts: workers });
       return {
         clock: { packets: findNode(0).children.length, hops: 2 * measureDepth(hosts, findNode) },
-        exchange: inLevels,
+        exchange: toCost(chooseShardRoutes(hosts, link)),
       };
     }
     case 'replicas': {
@@ -62,13 +69,8 @@ export function describeProtocol(
     case 'shards':
       return { clock: { packets: 0, hops: 1 }, exchange: { packets: hosts - 1, hops: 1 } };
     case 'rounds':
-      return { clock: { packets: 0, hops: 1 }, exchange: inLevels };
-    case 'gathers': {
-      const packets = countGatherPartners(hosts);
-      return {
-        clock: { packets: 0, hops: 0 },
-        exchange: { packets, hops: packets < hosts - 1 ? 2 : 1 },
-      };
-    }
+      return { clock: { packets: 0, hops: 1 }, exchange: toCost(chooseShardRoutes(hosts, {})) };
+    case 'gathers':
+      return { clock: { packets: 0, hops: 0 }, exchange: toCost(chooseGatherRoutes(hosts, link)) };
   }
 }

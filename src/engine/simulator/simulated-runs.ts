@@ -104,6 +104,7 @@ function createHost(options: SimulatedRunOptions, run: HostRun, state: RunState)
   const { threads, sending, pushMs, module, onEvent } = options;
   const { rank, arena, program, request, userModule, hooks } = run;
   const { time, slowdowns } = state;
+  const roundTripMs = 2 * options.faults.link.latencyMs;
   return new SimulatedHost({
     program: withPushTiming(program, state.pushesMs),
     request,
@@ -112,7 +113,7 @@ function createHost(options: SimulatedRunOptions, run: HostRun, state: RunState)
     ...(userModule && { userModule }),
     arena,
     memory: arena.memory,
-    place: { rank, size: threads.length, run: options.run, threads, sending },
+    place: { rank, size: threads.length, run: options.run, threads, sending, roundTripMs },
     slowdowns: slowdowns.filter((slowdown) => slowdown.rank === rank),
     pushMs: () => pushMs,
     realNowMs: options.measures === true ? () => performance.now() : undefined,

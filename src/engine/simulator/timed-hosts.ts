@@ -1,5 +1,5 @@
 // Simulated hosts on which every push, and every phase between runs, takes the time that it really took. Their network
-// costs nothing; its traffic is counted instead.
+// has only a delay; its traffic is counted instead.
 import { SystemError } from '../../base/errors.ts';
 import { openControl } from '../parameter-server/control.ts';
 import { countClocks } from '../program/module.ts';
@@ -15,6 +15,7 @@ import { findProtocol, type Protocol, type ProtocolCounts } from './protocol-cos
 import { simulateRun } from './simulated-runs.ts';
 
 export type TimedHostsOptions = Pick<HostsOptions, 'createTaskRunner' | 'module' | 'memories'> & {
+  readonly roundTripMs: number;
   /** Worker threads of each host. */
   readonly threads: number;
   readonly sending: SendOptions;
@@ -44,9 +45,13 @@ export class TimeAccount {
     this.gatheredBytes = { sent: new Float64Array(hosts), received: new Float64Array(hosts) };
   }
 
-  count(protocol: Protocol, packets: number, clocks: number): void {
+  count(protocol: Protocol, { packets, clocks, waitedMs }: ProtocolCounts): void {
     const before = this.counts[protocol] ?? { packets: 0, clocks: 0 };
-    this.counts[protocol] = { packets: before.packets + packets, clocks: before.clocks + clocks };
+    this.counts[protocol] = {
+      packets: before.packets + packets,
+      clocks: before.clocks + clocks,
+      ...(waitedMs !== undefined && { waitedMs: (before.waitedMs ?? 0) + waitedMs }),
+    };
   }
 }
 
@@ -61,12 +66,13 @@ function countPasses(program: AnyProgram, { plan, clocks }: RunResult): PassCoun
 
 /** Simulates a run of these hosts, and adds it to the account. Returns its time, scaled to all planned passes. */
 async function measureRun(
-  { threads, module, sending, signal }: TimedHostsOptions,
+  { threads, module, sending, signal, roundTripMs }: TimedHostsOptions,
   runs: readonly HostRun[],
   { account, trackers }: { account: TimeAccount; trackers: readonly EarlyEndTracker[] },
 ): Promise<{ readonly results: readonly RunResult[]; readonly ms: number }> {
   const workers = runs.length === 1 ? (runs[0]!.request.workers ?? threads) : threads;
-  const cluster = { threads: runs.map(() => workers), faults: noFaults, transient: undefined };
+  const faults = { ...noFaults, link: { ...noFaults.link, latencyMs: roundTripMs / 2 } };
+  const cluster = { threads: runs.map(() => workers), faults, transient: undefined };
   const options = {
     ...cluster,
     sending,
@@ -92,7 +98,11 @@ async function measureRun(
   if (runs.length > 1) {
     account.sums.bytes += scale * virtual.busiest.bytes;
     const protocol = findProtocol(results[0]!.plan);
-    account.count(protocol, scale * virtual.busiest.packets, scale * virtual.clocks);
+    account.count(protocol, {
+      packets: scale * virtual.busiest.packets,
+      clocks: scale * virtual.clocks,
+      waitedMs: scale * 1000 * virtual.seconds * virtual.waitFraction,
+    });
   }
   return { results, ms: scale * (1000 * virtual.seconds + virtual.schedulerMs) };
 }
@@ -129,7 +139,7 @@ export function createTimedHosts(
   options: TimedHostsOptions,
   account: TimeAccount,
 ): readonly JobHost[] {
-  const { threads, module, memories, createTaskRunner } = options;
+  const { threads, module, memories, createTaskRunner, roundTripMs } = options;
   const measure = (runs: readonly HostRun[]) => {
     if (runs[0]!.request.local !== true) account.loadMs ??= account.timer.elapsedMs;
     return measureRun(options, runs, { account, trackers });
@@ -137,12 +147,13 @@ export function createTimedHosts(
   const hosts = createJobHosts({
     createTaskRunner,
     threads: memories.map(() => threads),
+    roundTripMs,
     module,
     memories,
     onMessage(from, to, bytes) {
       account.gatheredBytes.sent[from]! += bytes;
       account.gatheredBytes.received[to]! += bytes;
-      if (from === 0) account.count('gathers', 1, 0);
+      if (from === 0) account.count('gathers', { packets: 1, clocks: 0 });
     },
     async runAll(runs) {
       const { results, ms } = await measure(runs);

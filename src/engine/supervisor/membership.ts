@@ -7,9 +7,10 @@ import { limits } from '../../base/limits.ts';
 import { detectMemoryPools, divideMemory } from '../../base/memory-sharing.ts';
 import type { World } from '../../base/world.ts';
 import type { JoinOptions, JoinCallbacks, MailboxActor } from '../mailbox/actor.ts';
+import { chooseGatherRoutes } from '../mailbox/gather-relay.ts';
 import type { MailboxSummary } from '../mailbox/run.ts';
 import type { Outcome } from '../runtime/actor.ts';
-import { addIdleTimes, noIdleTime, type IdleTime } from '../runtime/idle-time.ts';
+import { addIdleTimes, noIdleTime, splitWaits, type IdleTime } from '../runtime/idle-time.ts';
 import type { ClusterInfo, SendOptions } from '../runtime/plan.ts';
 import type { LinkStatistics } from '../transport/network.ts';
 import type { ActorHandle } from './actor-handle.ts';
@@ -48,18 +49,27 @@ export class Membership {
         const all = await this.#call((actor) =>
           actor.gather(name, transfer(bytes, [bytes.buffer]), receivers),
         );
+        const { roundTripMs = 0 } = receivers ?? {};
+        const linkMs = (chooseGatherRoutes(mesh.size, { roundTripMs }).hops * roundTripMs) / 2;
         if (!receivers?.isBackground)
-          this.addIdleTime({ communicationMs: 0, waitingMs: performance.now() - startMs });
+          this.addIdleTime(splitWaits(performance.now() - startMs, linkMs));
         return all;
       },
       readRemote: (file, from, bytes) => this.#call((actor) => actor.read(file, from, bytes)),
     };
+    // A host that is still connecting would answer probes late.
+    await callbacks.met?.(world);
+    const roundTripMs = mesh.size > 1 ? await this.#call((actor) => actor.measureLink()) : 0;
     const placements = await collective(world, 'cores', (comm) =>
-      comm.allGather({ ...detectPlacement(mesh.threads), pools: detectMemoryPools() }),
+      comm.allGather({ ...detectPlacement(mesh.threads), pools: detectMemoryPools(), roundTripMs }),
     );
+    const isCrowded = sharesCores(placements);
+    const measured = placements.map((host) => host.roundTripMs);
     return {
       ...world,
-      sharesCores: sharesCores(placements),
+      // Hosts that compete for cores mostly measure their wait for one.
+      roundTripMs: isCrowded ? Math.min(...measured) : Math.max(...measured),
+      sharesCores: isCrowded,
       memoryShares: divideMemory(placements),
     };
   }
@@ -76,9 +86,9 @@ export class Membership {
   }
 
   /** Numbers the next run of all hosts, and returns this host's topology. */
-  nextRun({ rank, size, threads }: World): ClusterInfo {
+  nextRun({ rank, size, threads, roundTripMs }: World): ClusterInfo {
     this.#run += 1;
-    return { rank, size, threads, run: this.#run, sending: this.#sending };
+    return { rank, size, threads, roundTripMs, run: this.#run, sending: this.#sending };
   }
 
   /** Tells the other hosts why the current run fails here, so that none waits for this host. */

@@ -70,13 +70,14 @@ export function toRunResult(plan: RunPlan, outcomes: readonly Summary[]): RunRes
 
 /** Idle time in a run on several hosts. Only rank 0 knows it for a scheduled run. */
 export function findIdleTime({ workers }: RunPlan, summaries: readonly Summary[]): IdleTime {
-  let [waitedMs, busyMs] = [0, 0];
+  let [waitedMs, delayedMs, busyMs] = [0, 0, 0];
   for (const summary of summaries) {
     if ('idleTime' in summary) return summary.idleTime;
     if ('waitedMs' in summary) waitedMs += Number(summary.waitedMs);
+    if ('delayedMs' in summary) delayedMs += Number(summary.delayedMs);
     if ('busyMs' in summary) busyMs = summary.busyMs ?? 0;
   }
-  return splitWaits(waitedMs / workers, busyMs);
+  return splitWaits(waitedMs / workers, delayedMs / workers + busyMs);
 }
 
 /** The recording of a run, from which `replay` repeats it. */

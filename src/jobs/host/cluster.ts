@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { getMessage, SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { ClusterConfig } from '../../base/cluster-config.ts';
-import { collective } from '../../base/collective.ts';
+import { collective, type Communicator } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import { verifyCopies } from '../../data/data-files.ts';
 import { defaultSendOptions } from '../../engine/runtime/plan.ts';
@@ -66,9 +66,9 @@ export function verifyJobFiles(
   { remote, fileLists }: JobHooks,
 ): Promise<boolean> {
   const needsAll = job.command === 'train' && job.search !== undefined;
-  return collective(world, 'files', (comm) =>
-    verifyCopies(groupJobPaths(job), { rank: world.rank, comm, remote, fileLists, needsAll }),
-  );
+  const verify = (comm: Communicator) =>
+    verifyCopies(groupJobPaths(job), { rank: world.rank, comm, remote, fileLists, needsAll });
+  return collective(world, 'files', verify, { endsWithRound: true });
 }
 
 /**
@@ -106,11 +106,10 @@ export async function joinHosts(
       if (placement.rank === 0) hooks.onEvent({ kind: 'listening', host: rankZero.host, port });
     },
     log: (text) => warnLater(text, hooks),
+    met: (world) => checkSharedSettings(world, job),
   });
   try {
-    const world = await joining;
-    await checkSharedSettings(world, job);
-    return world;
+    return await joining;
   } catch (cause) {
     const isMissed = cause instanceof SystemError && cause.code === 'ERR_PEER_LOST';
     if (!isMissed || job.launch?.by !== 'kubernetes') throw cause;

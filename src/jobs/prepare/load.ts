@@ -196,21 +196,26 @@ export async function prepareJob(
     continued.settings === undefined
       ? undefined
       : await readReplaySource(continued.settings, world, hooks);
-  const { model: requested, job: located } = await collective(world, 'model', async (comm) => {
-    const isReplayedAuto = source !== undefined && continued.model === 'auto';
-    if (isReplayedAuto && isProgramPath(source.model)) checkReplayedModel('auto', source.model);
-    const found = await resolveModel(isReplayedAuto ? source.model : continued.model);
-    const { job, model: resolved } = switchToVariant(
-      { job: continued, model: found },
-      source?.model,
-    );
-    const settled = source ? applyReplay(job, resolved, source) : job;
-    folders.push(...(await reserveFolders(settled, world)));
-    return {
-      model: resolved,
-      job: await resolveSplitFolder(settled, { model: resolved, world, comm, hooks }),
-    };
-  });
+  const { model: requested, job: located } = await collective(
+    world,
+    'model',
+    async (comm) => {
+      const isReplayedAuto = source !== undefined && continued.model === 'auto';
+      if (isReplayedAuto && isProgramPath(source.model)) checkReplayedModel('auto', source.model);
+      const found = await resolveModel(isReplayedAuto ? source.model : continued.model);
+      const { job, model: resolved } = switchToVariant(
+        { job: continued, model: found },
+        source?.model,
+      );
+      const settled = source ? applyReplay(job, resolved, source) : job;
+      folders.push(...(await reserveFolders(settled, world)));
+      return {
+        model: resolved,
+        job: await resolveSplitFolder(settled, { model: resolved, world, comm, hooks }),
+      };
+    },
+    { endsWithRound: true },
+  );
   if (located.cluster !== undefined && world.size > 1)
     await verifyHosts(world, located, { model: requested, hooks });
   const { onEvent } = filterHooks(world, hooks);

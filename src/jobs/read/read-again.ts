@@ -16,6 +16,9 @@ export function isRereadable(
   return stats?.isFile() === true || (folders && stats?.isDirectory() === true);
 }
 
+/** Rank 0's answers, by question. A job asks several times, and each answer would cost a wait for the network. */
+const answers = new WeakMap<World['allGather'], Map<string, boolean>>();
+
 /** True if all hosts can read the files again. Rank 0 decides, because other hosts may get a file only through it. */
 export async function canReadAgain(
   paths: readonly string[],
@@ -23,6 +26,11 @@ export async function canReadAgain(
   world: World | undefined,
 ): Promise<boolean> {
   const canReread = paths.every((path) => isRereadable(path, options, options.allowsFolders));
-  if (world === undefined) return canReread;
-  return (await collective(world, 'files', (comm) => comm.allGather(canReread)))[0] === true;
+  if (world === undefined || world.size === 1) return canReread;
+  const known = answers.get(world.allGather) ?? new Map<string, boolean>();
+  const question = JSON.stringify([paths, options.allowsFolders]);
+  const ask = () => collective(world, 'files', (comm) => comm.allGather(canReread));
+  const answer = known.get(question) ?? (await ask())[0]!;
+  answers.set(world.allGather, known.set(question, answer));
+  return answer;
 }

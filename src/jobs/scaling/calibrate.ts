@@ -15,6 +15,7 @@ import { readIteration, readMaxIter } from '../../engine/program/progress.ts';
 export type Calibration = {
   readonly train: TrainJob;
   readonly threads: number;
+  readonly roundTripMs: number;
   readonly module: WebAssembly.Module;
   /** One for each simulated host. */
   readonly memories: readonly WebAssembly.Memory[];

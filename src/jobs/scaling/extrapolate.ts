@@ -1,7 +1,8 @@
 // Predicts the time of a training on 1 to 64 hosts from measurements on 1, 2 and 8. Pure.
 //
 // Loading and computing follow Amdahl's law, a + b / hosts, through the last two measurements. Communication is
-// counted on the busiest host, and is taken not to overlap computing. Packets and hops follow each protocol's topology.
+// counted on the busiest host. Packets and hops follow each protocol's topology. Hops that travel at the same time, or while the
+// workers compute, cost nothing: the measurements have the link's delay, and show for which share of them the workers wait.
 import { sumBy } from '../../base/lists.ts';
 import {
   countExchangesMax,
@@ -16,7 +17,7 @@ export type Measurement = {
   /** The job is so small that rank 0 trains alone, after the others have read their share. */
   readonly trainsAlone: boolean;
   readonly loadMs: number;
-  /** Includes the waiting for slower hosts. */
+  /** Includes the waiting for slower hosts, and for the link. */
   readonly computeMs: number;
   /** Traffic of the busiest host, in the direction that has more. */
   readonly bytes: number;
@@ -74,32 +75,52 @@ function createCurves(few: Measurement, many: Measurement) {
   });
 }
 
-/** The clocks of a protocol, and the exchanges of data that explain the rest of its packets. */
-function countExchanges(protocol: Protocol, { hosts, counts }: Measurement) {
-  const { packets = 0, clocks = 0 } = counts[protocol] ?? {};
-  const { clock, exchange } = describeProtocol(protocol, hosts);
-  return { clocks, exchanges: (packets - clocks * clock.packets) / exchange.packets };
+/**
+ * The clocks of a protocol, and the exchanges of data that explain the rest of its packets. The workers have waited for a `share`
+ * of their hops, which took `delayMs`.
+ */
+function countExchanges(
+  protocol: Protocol,
+  { hosts, counts }: Measurement,
+  { latencyMs }: Network,
+) {
+  const { packets = 0, clocks = 0, waitedMs } = counts[protocol] ?? {};
+  const { clock, exchange } = describeProtocol(protocol, hosts, { roundTripMs: 2 * latencyMs });
+  const exchanges = (packets - clocks * clock.packets) / exchange.packets;
+  const hopsMs = Math.max(0, clocks * clock.hops + exchanges * exchange.hops) * latencyMs;
+  const delayMs = Math.min(hopsMs, waitedMs ?? 0);
+  return {
+    clocks,
+    exchanges,
+    delayMs,
+    share: waitedMs !== undefined && hopsMs > 0 ? delayMs / hopsMs : 1,
+  };
 }
 
 /** The time of the busiest host's packets, and of the hops that it waits for. */
 function estimateLatencyMs(
   [few, many]: readonly [Measurement, Measurement],
   hosts: number,
-  { packetMs, latencyMs }: Network,
+  network: Network,
 ): number {
+  const { packetMs, latencyMs } = network;
   const step = (1 / hosts - 1 / few.hosts) / (1 / many.hosts - 1 / few.hosts);
   return sumBy(protocols, (protocol) => {
-    const [first, last] = [countExchanges(protocol, few), countExchanges(protocol, many)];
+    const [first, last] = [
+      countExchanges(protocol, few, network),
+      countExchanges(protocol, many, network),
+    ];
     const estimate = (count: keyof typeof first) =>
       first[count] + step * (last[count] - first[count]);
     // Replicas drift apart faster on more hosts. A model that makes up for it has clocks in proportion to them.
     const mergesMore = protocol === 'replicas' && last.clocks > first.clocks && hosts > many.hosts;
     const clocks = mergesMore ? (last.clocks * hosts) / many.hosts : estimate('clocks');
-    const { clock, exchange } = describeProtocol(protocol, hosts);
+    const { clock, exchange } = describeProtocol(protocol, hosts, { roundTripMs: 2 * latencyMs });
     const exchanges = Math.min(estimate('exchanges'), countExchangesMax(protocol, hosts, clocks));
     const total = (cost: keyof typeof clock) =>
       Math.max(0, clocks * clock[cost] + exchanges * exchange[cost]);
-    return total('packets') * packetMs + total('hops') * latencyMs;
+    const share = hosts < many.hosts ? estimate('share') : last.share;
+    return total('packets') * packetMs + share * total('hops') * latencyMs;
   });
 }
 
@@ -117,8 +138,17 @@ export type FixedCosts = {
   readonly warmUpMs: number;
 };
 
-function correctMeasurement(measured: Measurement, single: Measurement): Measurement {
-  const { hosts, loadMs, computeMs } = measured;
+function correctMeasurement(
+  measured: Measurement,
+  single: Measurement,
+  network: Network,
+): Measurement {
+  const { hosts, loadMs } = measured;
+  const delayMs = sumBy(
+    protocols,
+    (protocol) => countExchanges(protocol, measured, network).delayMs,
+  );
+  const computeMs = measured.computeMs - delayMs;
   if (measured.trainsAlone)
     return { ...measured, loadMs: loadMs + single.loadMs, computeMs: single.computeMs };
   // Later calibrations reuse memory that the first had to page in, which can look like a superlinear gain.
@@ -135,7 +165,9 @@ export function extrapolate(
   { network, startMs, warmUpMs }: FixedCosts,
 ): readonly PredictedTime[] {
   const single = measurements[0]!;
-  const [, few, many] = measurements.map((each) => correctMeasurement(each, single));
+  const [few, many] = measurements
+    .slice(1)
+    .map((each) => correctMeasurement(each, single, network));
   const estimate = createCurves(few!, many!);
   const singleMs = startMs + warmUpMs + single.loadMs + single.computeMs;
   return predictedHosts.map((hosts) => {

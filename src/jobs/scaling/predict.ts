@@ -52,7 +52,8 @@ export async function predictScaling(
       if (hosts === 1 && performance.now() >= endMs) lastPass = Math.min(lastPass, passes);
       return passes >= lastPass;
     };
-    const options = { train, threads, module, signal, isLongEnough };
+    const roundTripMs = 2 * network.latencyMs;
+    const options = { train, threads, roundTripMs, module, signal, isLongEnough };
     return calibrate({ ...options, memories: memories.slice(0, hosts) });
   };
   const results: CalibrationResult[] = [];

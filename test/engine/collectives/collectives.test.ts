@@ -42,6 +42,18 @@ test('collectives in several levels give the same sums, also in unequal groups',
   }
 });
 
+test('on a slow link, collectives take fewer hops and give the same sums', () => {
+  const faults = { ...noFaults, link: { ...noFaults.link, latencyMs: 25 } };
+  for (const [hosts, partitions, length, sparse] of [
+    [2, 5, 50_001, false],
+    [11, 23, 5001, true],
+    [19, 32, 30_001, false],
+  ] as const) {
+    const threads = Array.from({ length: hosts }, (_, rank) => (rank % 5 === 1 ? 3 : 1));
+    succeed({ length, clocks: 1, sparse }, { threads, partitions, faults });
+  }
+});
+
 test('collectives complete with messages that span several segments', () => {
   succeed({ length: 700_001, clocks: 1 }, { threads: [1, 1, 1], partitions: 3 });
 });

@@ -2,11 +2,15 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
-import { listReceives, planTopology } from '../../../src/engine/collectives/levels.ts';
+import {
+  chooseAllReduce,
+  listReceives,
+  planTopology,
+} from '../../../src/engine/collectives/levels.ts';
 
 const sizes = [...upTo(40).map((i) => i + 2), 64, 127, 129, 256];
 
-for (const kind of ['sharded', 'whole'] as const) {
+for (const kind of ['sharded', 'whole', 'flat'] as const) {
   test(`levels: sends match receives, and each shard gets every host's term once (${kind})`, () => {
     for (const size of sizes) {
       const hosts = upTo(size).map((rank) => planTopology(rank, size)[kind]);
@@ -34,7 +38,7 @@ for (const kind of ['sharded', 'whole'] as const) {
       const total = sumBy(upTo(size), findTerm);
       sums.forEach((held, rank) =>
         assert.ok(
-          held.every((sum, shard) => sum === (kind === 'whole' || shard === rank ? total : 0)),
+          held.every((sum, shard) => sum === (kind !== 'sharded' || shard === rank ? total : 0)),
           `${rank} of ${size}`,
         ),
       );
@@ -54,6 +58,15 @@ test('levels: four times the hosts add four partners', () => {
     [1, 4, 16, 64, 256].map((size) => Math.max(...countPartners(size))),
     [0, 3, 7, 11, 15],
   );
+});
+
+test('all-reduce: the shorter the vector and the slower the link, the fewer hops', () => {
+  const choose = (hosts: number, roundTripMs: number) =>
+    [8, 50_000, 300_000, 1e7].map((bytes) => chooseAllReduce(hosts, bytes, { roundTripMs })).join();
+  assert.is(choose(2, 0.9), 'whole,whole,sharded,sharded');
+  assert.is(choose(2, 50), 'whole,whole,whole,sharded');
+  assert.is(choose(16, 0.9), 'whole,sharded,sharded,sharded');
+  assert.is(choose(16, 50), 'flat,flat,sharded,sharded');
 });
 
 test.run();

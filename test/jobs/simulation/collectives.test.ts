@@ -44,10 +44,36 @@ for (const [size, packets] of [
       comm.allGather(rank),
     );
     for (const ranks of results) assert.equal(ranks, upTo(size));
-    // A second round ends the collective.
-    assert.is(messages, 2 * packets);
+    assert.is(messages, packets);
   });
 }
+
+test('collective: a failure after its last round reaches all hosts, and only then is there a closing round', async () => {
+  const { results, messages } = await measure(4, (world) =>
+    collective(world, 'test', async (comm) => {
+      await comm.allGather(0);
+      if (world.rank === 2) throw new SystemError('ERR_DATA', 'bad row');
+    }).catch(({ code }: SystemError) => code),
+  );
+  assert.equal([new Set(results), messages], [new Set(['ERR_DATA']), 2 * 3]);
+  const short = await measureCollective(4, (world, comm) =>
+    allReduceSums(world, comm, new Float64Array(10)),
+  );
+  assert.is(short.messages, 3);
+});
+
+test('collective: successive rounds have different names, also in copies of a world', async () => {
+  const names: string[] = [];
+  await measure(2, async (world) => {
+    const allGather: World['allGather'] = (name, ...rest) => {
+      if (world.rank === 0) names.push(name);
+      return world.allGather(name, ...rest);
+    };
+    for (const i of upTo(3))
+      await collective({ ...world, allGather }, 'test', (comm) => comm.allGather(i));
+  });
+  assert.ok(names.length === 3 && names.every((name, i) => name !== names[i - 1]), names.join());
+});
 
 test('scan: a host sends one packet along the chain, and the total takes three rounds', async () => {
   const { results, messages } = await measure(16, (world) =>

@@ -1,5 +1,6 @@
 // At a fixed share of the data, a host's messages, bytes and memory stay within test/helpers/growth-bounds.ts as the
-// cluster grows. `npm run bench -- --only growth --jobs NAME --sources` shows where a count comes from.
+// cluster grows. `npm run bench -- --only growth --jobs NAME --sources` shows where a count comes from. On a slow link, the
+// sequential round trips stay within test/helpers/trip-bounds.ts.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -15,6 +16,7 @@ import { writeRatings } from '../../helpers/large-rows.ts';
 import { all, longTest } from '../../helpers/long.ts';
 import { models } from '../../helpers/registry.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
+import { findExcessTrips } from '../../helpers/trip-bounds.ts';
 
 const quickJobs = ['loader', 'fm', 'logistic-sparse', 'kmeans'];
 const wholeModels = ['neighbours', 'dbscan', 'hdbscan', 'neighbour-search', 'umap'];
@@ -43,6 +45,33 @@ for (const job of Object.keys(growthJobs)) {
     }
   });
 }
+
+const delay = { roundTripMs: 50 };
+
+for (const job of Object.keys(growthJobs)) {
+  const sizes = all ? [2, 16, 64] : ['boosting', 'logistic', 'fm'].includes(job) ? [2, 16] : [2];
+  test(`growth: ${job} waits for a slow link no more often than it did (${sizes.join(', ')} hosts)`, async () => {
+    for (const hosts of sizes) {
+      const { counts } = await measureGrowthJob(job, {
+        hosts,
+        delay,
+        rows: job === 'kmeans' ? 64 : 32,
+      });
+      assert.ok(counts.tripsPerClock > 0, 'the hosts train together');
+      assert.equal(findExcessTrips(job, counts), []);
+    }
+  });
+}
+
+test('growth: the link changes how boosting exchanges its histograms, but not its trees', async () => {
+  const setup = { hosts: 3, workers: 2, options: '--max-depth 6' };
+  const [fast, slow] = [
+    await measureGrowthJob('boosting', { ...setup, delay: { roundTripMs: 0.5 } }),
+    await measureGrowthJob('boosting', { ...setup, delay: { roundTripMs: 200 } }),
+  ];
+  assert.is(slow.results[0]!.modelHash, fast.results[0]!.modelHash);
+  assert.ok(slow.counts.tripsPerClock < 0.7 * fast.counts.tripsPerClock);
+});
 
 for (const [define, shards, traffic] of [
   [test, 'a small part of a payload', { tableMiB: 4, stride: 1 }],

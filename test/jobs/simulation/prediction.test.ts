@@ -28,6 +28,7 @@ function predict(
   const times = extrapolate(measurements, { network, startMs: 0, warmUpMs: 0, ...costs });
   return {
     seconds: times.map(({ seconds }) => Number(seconds.toFixed(3))),
+    lastSeconds: times.at(-1)!.seconds,
     limits: times.map(({ limitedBy }) => limitedBy).join(' '),
   };
 }
@@ -56,13 +57,21 @@ test('latency counts once for each step, not for each packet', () => {
   assert.match(limits, /^computing latency/);
 });
 
-/** The predicted packets and hops on 64 hosts. */
+test('hops cost only as far as the workers have waited for them, and that time counts once', () => {
+  const measure = (hosts: number) => ({
+    computeMs: 8000 / hosts + (hosts > 1 ? 300 : 0),
+    counts: { shards: { packets: 100 * (hosts - 1), clocks: 50, waitedMs: 300 } },
+  });
+  const { seconds } = predict(measure, { network: { ...network, latencyMs: 10 } });
+  assert.equal(seconds.slice(0, 5), [8, 4.3, 2.3, 1.3, 0.8]);
+});
+
+/** The predicted packets and hops on 64 hosts of a fast network. */
 const countOn64Hosts = (measure: (hosts: number) => Measurement['counts']) =>
-  [{ packetMs: 1000 }, { latencyMs: 1000 }].map((cost) =>
-    predict((hosts) => ({ counts: measure(hosts) }), {
-      network: { ...network, ...cost },
-    }).seconds.at(-1),
-  );
+  [{ packetMs: 0.1 }, { latencyMs: 0.1 }].map((cost) => {
+    const costs = { network: { ...network, ...cost } };
+    return Math.round(10_000 * predict((hosts) => ({ counts: measure(hosts) }), costs).lastSeconds);
+  });
 
 test('collectives, rounds and gathers trade packets for hops on many hosts, but requested rows go to every peer', () => {
   const count = (hosts: number) => ({ packets: hosts - 1, clocks: 0 });

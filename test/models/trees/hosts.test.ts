@@ -237,9 +237,9 @@ test('boosting: histograms travel in fewer than 8 bytes per cell', async () => {
     `boosting ${file} --n-estimators 13 --max-depth 1 --no-early-stopping`,
     2,
   );
-  // For each stump, a host sends the 256 cells of the other host's four columns.
+  // So small a histogram is all-reduced: for each stump, a host sends the 256 cells of all eight columns.
   const bytes = (more.run.bytesSent - run.bytesSent) / 10;
-  assert.ok(bytes < 4 * 256 * 8, `${bytes} bytes`);
+  assert.ok(bytes < 8 * 256 * 8, `${bytes} bytes`);
 });
 
 test('boosting: traffic for --eval-metric does not grow with the number of rows', async () => {

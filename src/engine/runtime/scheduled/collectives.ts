@@ -167,8 +167,13 @@ export function createCollectiveQueue(actor: ActorContext, bounds: BoundsChecker
     control.setActivity(member, 'folding');
     return incoming.map((_, i) => arena.u32[reply + 1 + i]!);
   }
-  const place = { member, rank: plan.cluster?.rank ?? 0, hosts: listHostWorkers(plan) };
-  const topology = planTopology(place.rank, place.hosts.length);
+  const place = {
+    member,
+    rank: plan.cluster?.rank ?? 0,
+    hosts: listHostWorkers(plan),
+    link: plan.cluster ?? {},
+  };
+  const topology = planTopology(place.rank, place.hosts.length, place.link);
   const fixed = { ...place, topology, arena, kernels, reserve, exchange, solo: () => getGroup(1) };
   // Groups are cached: V8 gives each new generator function a prototype of its own, which is slow.
   const groups: Group<Step>[] = [];

@@ -2,7 +2,7 @@
 // (assembly/trees/grower/run.ts); this file sets up each round, and provides the barriers and collectives.
 //
 // Several hosts reduce-scatter histograms by column, as in LightGBM's data-parallel learner: each host gets the sums
-// over all rows for its own columns, and searches them.
+// over all rows for its own columns, and searches them. Small histograms are all-reduced instead (`listSearchers`).
 import { mix } from '../../../base/mix.ts';
 import { createPrng } from '../../../base/prng.ts';
 import type { Range } from '../../../base/ranges.ts';
@@ -18,7 +18,7 @@ import { viewStruct } from '../../../engine/memory/struct.ts';
 import { locateWorker } from '../shards.ts';
 import { createRoundCache } from './block-rounds.ts';
 import { growerBytes, type BoostContext, type BoostWorker, type GroupContext } from './buffers.ts';
-import { planCapacity, planTasks, type Capacity } from './grower-plan.ts';
+import { listSearchers, planCapacity, planTasks, type Capacity } from './grower-plan.ts';
 import { initGrower } from './grower-state.ts';
 import { countSearchersBefore, listHostColumns } from './layout.ts';
 import { describeLimits } from './loss.ts';
@@ -109,9 +109,12 @@ export const createLocalGrower = (context: BoostContext) =>
     };
   });
 
+type Exchanger = { readonly state: number; readonly isLeader: boolean };
+
 /** Returns a function that queues the collective of a request, if it has one. The leader contributes the host's terms. */
-function createExchange(ctx: BoostWorker, state: number, isLeader: boolean) {
-  const { arena, options, hosts } = ctx;
+function createExchange(ctx: BoostWorker, capacity: Capacity, { state, isLeader }: Exchanger) {
+  const { arena, options } = ctx;
+  const hosts = listSearchers(ctx, capacity);
   const hostColumns = listHostColumns(options, hosts);
   const hostCells = hostColumns.map((column) => options.offsets[column]! / 8);
   const [searchers, sparse] = [countSearchersBefore(hostColumns), options.sparse !== undefined];
@@ -120,7 +123,9 @@ function createExchange(ctx: BoostWorker, state: number, isLeader: boolean) {
     if (request === REDUCE_HISTOGRAMS) {
       const [fills, terms] = [read('fillCount'), isLeader ? read('terms') : undefined];
       const [into, shards] = [read('reduced'), hostCells.map((cells) => fills * cells)];
-      ctx.reduceScatter({ type: 'i64', length: shards.at(-1)!, terms, into, shards, sparse });
+      const reduction = { type: 'i64', length: shards.at(-1)!, terms, into, sparse } as const;
+      if (hosts.length === 1) ctx.allReduce(reduction);
+      else ctx.reduceScatter({ ...reduction, shards });
     } else if (request === GATHER_CANDIDATES) {
       const bytes = 2 * read('fillCount') * Split.bytes;
       ctx.allGather({
@@ -145,7 +150,7 @@ export const createSharedGrower = (context: BoostWorker) =>
     const state = ctx.buffers.growers.byteOffset + (options.blockRows ? growerBytes : 0);
     const capacity = planCapacity(options, false);
     const begin = index === 0 && createTreeStarter(ctx, capacity, { state, host, workers });
-    const exchange = createExchange(ctx, state, index === 0);
+    const exchange = createExchange(ctx, capacity, { state, isLeader: index === 0 });
     return function growFrom(round: RoundParams, first = 0): void {
       const last = Math.min(options.outputs, first + capacity.trees);
       const resume = () => {

@@ -2,8 +2,10 @@
 // whatever its number of workers. No choice made here changes a tree.
 import { upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
+import { chooseAllReduce } from '../../../engine/collectives/levels.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { NODE_BYTES } from '../../../engine/memory/bindings/trees/grower/state.ts';
+import { getLink } from '../../../engine/program/internals.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { GroupContext } from './buffers.ts';
@@ -43,6 +45,17 @@ export function planCapacity(options: BoostOptions, isLocal: boolean) {
   const trees = Math.ceil(outputs / Math.ceil(outputs / maxTrees));
   const [poolSize, maxFills] = [trees * pool, isLocal ? 1 : trees * fills];
   return { trees, treeBytes, isBestFirst, maxSpeculative, maxNodes, poolSize, maxFills };
+}
+
+/**
+ * The hosts that divide the columns to search. There is only one if the histograms of an average level are worth sending
+ * whole: every host then searches all columns, which saves the exchange of the best splits.
+ */
+export function listSearchers(ctx: GroupContext, { trees }: Capacity): readonly Range[] {
+  const { leaves, maxDepth } = ctx.options;
+  const fills = trees * Math.ceil(leaves / 2 / Math.min(maxDepth, leaves));
+  const way = chooseAllReduce(ctx.hosts.length, fills * histogramBytes(ctx.options), getLink(ctx));
+  return way === 'sharded' ? ctx.hosts : [{ first: 0, last: 1 }];
 }
 
 /** True if each worker grows whole trees alone, and so never waits for another. */

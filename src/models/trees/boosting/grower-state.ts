@@ -19,7 +19,7 @@ import { allocateStruct, viewStruct, type FieldValues } from '../../../engine/me
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { SparseBins } from '../bins.ts';
 import type { GroupContext } from './buffers.ts';
-import { countDenseColumns } from './grower-plan.ts';
+import { countDenseColumns, listSearchers } from './grower-plan.ts';
 import type { Capacity, planTasks } from './grower-plan.ts';
 import { countSearchersBefore, histogramBytes, listHostColumns } from './layout.ts';
 import { countLeafCounters, getMaxLeafValue } from './loss.ts';
@@ -97,13 +97,21 @@ function allocateWorkers({ arena, data, options }: GroupContext, { workers, shar
 }
 
 function allocateMemory(ctx: GroupContext, plan: GrowerPlan): Fields {
-  const { arena, options, hosts } = ctx;
+  const { arena, options } = ctx;
   const { allocate } = arena;
-  const { host, workers, trees, maxNodes, maxFills, poolSize, shards, copies } = plan;
+  const hosts = listSearchers(ctx, plan);
+  const host = hosts.length === 1 ? 0 : plan.host;
+  const { workers, trees, maxNodes, maxFills, poolSize, shards, copies } = plan;
   const [bytes, hostColumns] = [histogramBytes(options), listHostColumns(options, hosts)];
   const hostBytes = options.offsets[hostColumns[host + 1]!]! - options.offsets[hostColumns[host]!]!;
-  const [isDistributed, searchersBefore] = [hosts.length > 1, countSearchersBefore(hostColumns)];
+  const [isDistributed, searchersBefore] = [
+    ctx.hosts.length > 1,
+    countSearchersBefore(hostColumns),
+  ];
   return {
+    isDistributed,
+    host,
+    hosts: hosts.length,
     choices: allocate(trees * options.columns.length * 4),
     hostColumns: allocateIntegers(arena, hostColumns),
     searchersBefore: allocateIntegers(arena, searchersBefore),
@@ -127,14 +135,12 @@ function allocateMemory(ctx: GroupContext, plan: GrowerPlan): Fields {
 
 /** Writes the fields that are the same in every round. */
 export function initGrower(ctx: GroupContext, state: number, plan: GrowerPlan): void {
-  const { host, workers, shards, copies, maxNodes, maxSpeculative, maxFills, poolSize } = plan;
+  const { workers, shards, copies, maxNodes, maxSpeculative, maxFills, poolSize } = plan;
   viewStruct(ctx.arena, Grower, state).set({
     ...describeRows(ctx),
     ...describeTrees(ctx),
     ...allocateMemory(ctx, plan),
     isBestFirst: plan.isBestFirst,
-    host,
-    hosts: ctx.hosts.length,
     workers,
     shards,
     copies,
