@@ -16,13 +16,19 @@ export function openPausing({ i32 }: Arena, workers: number) {
       ticks = Math.max(ticks, Atomics.exchange(i32, busyCell(worker), 0));
     return ticks / ticksPerMs;
   };
+  /** The time that the clocks of a scheduled run have lost to communication since the last call. Only rank 0 knows it. */
+  const takeOverheadMs = () => Atomics.exchange(i32, busyCell(workers), 0) / ticksPerMs;
+  const addBusyMs = (worker: number, ms: number) =>
+    void Atomics.add(i32, busyCell(worker), Math.round(ms * ticksPerMs));
   return {
     /** A worker adds the time of a clock when the next one begins, so that all hosts count the same clocks. */
-    addBusyMs: (worker: number, ms: number) =>
-      void Atomics.add(i32, busyCell(worker), Math.round(ms * ticksPerMs)),
+    addBusyMs,
     takeBusyMs,
+    addOverheadMs: (ms: number) => addBusyMs(workers, ms),
+    takeOverheadMs,
     reset(): void {
       takeBusyMs();
+      takeOverheadMs();
       Atomics.store(i32, pauseCell, running);
     },
     /** Asks for a pause, or withdraws the request. Only rank 0 acts on it. */

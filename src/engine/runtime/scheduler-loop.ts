@@ -59,9 +59,10 @@ function countIdleClocks(before: number, works: readonly unknown[]): number {
 }
 
 /** Accounts for the time between the ends of consecutive clocks. */
-function createIdleAccount({ plan, nowMs }: ProgramActorContext) {
+function createIdleAccount({ arena, plan, nowMs }: ProgramActorContext) {
   let [total, lastMs, waitsSinceMs] = [noIdleTime, nowMs(), 0];
   const workers = plan.cluster?.workers;
+  const { addOverheadMs } = openPausing(arena, plan.workers);
   return {
     total: () => total,
     beginWait: () => void (waitsSinceMs = workers === undefined ? 0 : nowMs()),
@@ -69,7 +70,9 @@ function createIdleAccount({ plan, nowMs }: ProgramActorContext) {
       if (workers === undefined) return;
       const times = { workers, clockMs: nowMs() - lastMs, schedulerMs: waitsSinceMs - lastMs };
       const pushesMs = reports.map(({ pushMs }) => pushMs);
-      total = addIdleTimes(total, splitClock(pushesMs, times));
+      const idle = splitClock(pushesMs, times);
+      addOverheadMs(idle.communicationMs);
+      total = addIdleTimes(total, idle);
       lastMs += times.clockMs;
     },
   };

@@ -11,13 +11,14 @@ import { SystemError, toFault } from '../../base/errors.ts';
 import { formatMessage, msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
-import type { World } from '../../base/world.ts';
+import { singleHostWorld, type World } from '../../base/world.ts';
 import type { SizeEstimate } from '../../data/load/spill-policy.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { Host } from '../../engine/supervisor/host.ts';
 import { listValidationFiles } from '../read/job-files.ts';
 import { asThreadedHost } from '../host/job-host.ts';
-import type { JobHooks, TrainJob } from '../job.ts';
+import { runOnRankZero } from '../host/rank-zero.ts';
+import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
 import { computeMemoryBudget, estimatedShare, textExpansion } from '../memory/budget.ts';
 import {
   computeParallelism,
@@ -29,7 +30,7 @@ import type { LoadedTraining } from '../save/train-result.ts';
 import { describeMove } from './event.ts';
 import { recordFileVersions } from './file-versions.ts';
 import { listShares, Monitor } from './monitor.ts';
-import { chooseMove, type Move } from './policy.ts';
+import { chooseMove, leavesRankZeroAlone, type Move } from './policy.ts';
 import { estimateFromLoad, ProgressMeter } from './progress.ts';
 import { watchRun } from './watch-run.ts';
 
@@ -73,9 +74,11 @@ export class Balancer {
   }
 
   /** Calls `attempt` again after each move. Its hooks drop the messages that an earlier attempt has printed. */
-  async repeat<T>(attempt: (world: World, hooks: JobHooks) => Promise<T>): Promise<T> {
+  async repeat(attempt: (world: World, hooks: JobHooks) => Promise<TrainDone>): Promise<TrainDone> {
     const { host, hooks } = this.#context;
     const printed = new Set<string>();
+    /** Set once rank 0 goes on alone: the hosts that wait for it. */
+    let waiting: World | undefined;
     for (;;) {
       const earlier = new Set(printed);
       const onEvent: JobHooks['onEvent'] = (event) => {
@@ -87,7 +90,8 @@ export class Balancer {
         hooks.onEvent(event);
       };
       try {
-        return await attempt(this.#world, { ...hooks, onEvent });
+        const run = () => attempt(this.#world, { ...hooks, onEvent });
+        return await (waiting ? runOnRankZero(host, { world: waiting, hooks }, run) : run());
       } catch (thrown) {
         if (
           this.#pending === undefined ||
@@ -98,9 +102,9 @@ export class Balancer {
       }
       const { move, state } = this.#pending;
       if (this.#world.rank === 0) hooks.onEvent(describeMove(move, state));
+      waiting = leavesRankZeroAlone(move) ? { ...this.#world } : undefined;
       this.#world = {
-        ...this.#world,
-        shares: move.shares,
+        ...(waiting ? singleHostWorld(host.threads) : { ...this.#world, shares: move.shares }),
         ...(state && { partitions: state.partitions }),
       };
       this.#pending = undefined;
@@ -202,7 +206,7 @@ export class Balancer {
   attach(loaded: LoadedTraining): LoadedTraining {
     const { host } = this.#context;
     const { world, job, data, test } = loaded;
-    if (world.size === 1) return loaded;
+    if (world.size === 1 && this.#states.size === 0) return loaded;
     const neededBytes = data.kind === 'samples' ? this.#estimateBytes(data) : 1;
     const measureHeadroom = () =>
       (data.spill ?? test?.spill)
@@ -215,6 +219,7 @@ export class Balancer {
       monitor: this.#monitor,
       startMs: this.#startMs,
       measureHeadroom,
+      mayGoAlone: loaded.model.rebalancing === 'portable' && job.partitions === undefined,
     };
     const counts = new Map<string, number>();
     // A run with stale reads would end differently if it were repeated, so nothing moves after one.
@@ -231,6 +236,8 @@ export class Balancer {
       }
       const key = `${program.name} ${counts.get(program.name)}`;
       const resume = isNew ? await this.#findState(key) : undefined;
+      const resumed = resume ? { ...request, resume, goesOn: true } : request;
+      if (world.size === 1) return host.run(program, resumed, hooks);
       const workers = sumBy(world.threads);
       const splits =
         hasPartitionPerWorker(loaded.model, job) && !world.shares && request.partitions <= workers;
@@ -238,7 +245,7 @@ export class Balancer {
       const { result, pause } = await watchRun(
         { ...context, costMs, partitions },
         program,
-        resume ? { ...request, resume, goesOn: true } : request,
+        resumed,
         hooks,
       );
       wasStale = !result.plan.scheduled && !result.plan.lockStep;
@@ -261,8 +268,9 @@ export class Balancer {
 export async function openBalancer(training: Job): Promise<Balancer | undefined> {
   const { job, model, world, hooks } = training;
   const host = await asThreadedHost(training.host);
+  const isExact = model.rebalancing === 'exact' || model.rebalancing === 'portable';
   // Hosts that compete for cores already take over each other's idle time.
-  const isEnabled = job.rebalance ?? (model.rebalancing === 'exact' && world.sharesCores !== true);
+  const isEnabled = job.rebalance ?? (isExact && world.sharesCores !== true);
   if (host === undefined || !isEnabled) return undefined;
   const paths = [...job.data, ...job.test, ...listValidationFiles(job.options)];
   const isRereadable = await canReloadJob(training);

@@ -2,7 +2,7 @@
 import { sumBy } from '../../base/lists.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { JobEvent } from '../job.ts';
-import type { Move } from './policy.ts';
+import { leavesRankZeroAlone, type Move } from './policy.ts';
 
 const percent = (fraction: number) => `${Math.round(100 * fraction)}%`;
 const toFractions = (counts: readonly number[]) => counts.map((count) => count / sumBy(counts));
@@ -18,6 +18,9 @@ export function describeMove(
   const iteration = state?.pass ?? 0;
   const cause = `rank ${rank} runs at ${percent(speeds[rank]!)} of the fastest host's speed`;
   const effect = `its share of the rows goes from ${percent(before[rank]!)} to ${percent(shares[rank]!)}`;
-  const text = `rebalancing ${state ? `after pass ${iteration}` : 'while loading'}: ${cause}; ${effect}`;
+  const change = leavesRankZeroAlone(move)
+    ? 'waiting for the other hosts takes longer than their work would; rank 0 goes on alone'
+    : `${cause}; ${effect}`;
+  const text = `rebalancing ${state ? `after pass ${iteration}` : 'while loading'}: ${change}`;
   return { kind: 'rebalance', iteration, speeds, before, shares, text };
 }

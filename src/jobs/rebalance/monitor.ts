@@ -9,6 +9,8 @@ import { mergePeriods, type chooseMove, type Move, type Period } from './policy.
 type Sample = {
   /** Computing time since the last sample; 0 without progress. */
   readonly busyMs: number;
+  /** On rank 0: see `Period`. */
+  readonly overheadMs?: number | undefined;
   /** The factor by which this host's rows may grow. Below 1, they do not fit in its memory. */
   readonly headroom: number;
   readonly remainingMs: number;
@@ -65,9 +67,10 @@ export class Monitor {
     this.#moves += 1;
   }
 
-  #addPeriod({ ms, busyMs }: Period, { isRelative }: Activity): void {
+  #addPeriod(period: Period, { isRelative }: Activity): void {
+    const { ms, busyMs } = period;
     const scale = isRelative ? ms / Math.max(...busyMs) : 1;
-    const count = this.#periods.push({ ms, busyMs: busyMs.map((time) => scale * time) });
+    const count = this.#periods.push({ ...period, busyMs: busyMs.map((time) => scale * time) });
     if (count < limits.speedSamplesMax) return;
     // The older half is kept at half the resolution.
     const older = this.#periods.splice(0, count / 2);
@@ -114,11 +117,15 @@ export class Monitor {
       sampledMs += ms;
       const samples = await this.allGather(world, { ...activity.sample(), ms, hasEnded });
       if (samples.some((sample) => sample.hasEnded)) return proposal;
-      const latest = { ms: samples[0]!.ms, busyMs: samples.map(({ busyMs }) => busyMs) };
+      const latest = {
+        ms: samples[0]!.ms,
+        overheadMs: samples[0]!.overheadMs,
+        busyMs: samples.map(({ busyMs }) => busyMs),
+      };
       // A period lasts until every host has made progress. Paces replace each other; times add up.
       const merged: Period = open ? mergePeriods([open, latest]) : latest;
       const paces = latest.busyMs.map((pace, rank) => pace || merged.busyMs[rank]!);
-      open = activity.isRelative ? { ...merged, busyMs: paces } : merged;
+      open = activity.isRelative ? { ms: merged.ms, busyMs: paces } : merged;
       if (open.busyMs.includes(0)) continue;
       this.#addPeriod(open, activity);
       open = undefined;

@@ -2,11 +2,19 @@
 //
 //   move if   the new shares would have been faster in every quarter of the recent past
 //     and     the time that they save until the end outweighs the cost of moving
+//
+// Rank 0 gets all partitions if the others cost more than they bring. It then waits for no host, so that move is the last.
 import { limits } from '../../base/limits.ts';
 import { maxBy, sumBy, upTo } from '../../base/lists.ts';
 
-/** A period of `ms` in which all hosts made progress. `busyMs`: the computing time of each host's busiest worker. */
-export type Period = { readonly ms: number; readonly busyMs: readonly number[] };
+/** A period of `ms` in which all hosts made progress. */
+export type Period = {
+  readonly ms: number;
+  /** The computing time of each host's busiest worker. */
+  readonly busyMs: readonly number[];
+  /** The time that is lost to exchanges, whatever the shares. Without it, rank 0 never goes on alone. */
+  readonly overheadMs?: number | undefined;
+};
 
 /** Lists are indexed by rank. */
 export type Situation = {
@@ -37,6 +45,7 @@ const quarters = 4;
 
 export const mergePeriods = (periods: readonly Period[]): Period => ({
   ms: sumBy(periods, ({ ms }) => ms),
+  overheadMs: sumBy(periods, ({ overheadMs = 0 }) => overheadMs),
   busyMs: periods[0]!.busyMs.map((_, rank) => sumBy(periods, ({ busyMs }) => busyMs[rank]!)),
 });
 
@@ -74,8 +83,10 @@ function apportion({ shares, threads, capacities }: Situation, partitionMs: read
   return counts;
 }
 
+export const leavesRankZeroAlone = ({ shares }: Move): boolean => shares[0] === sumBy(shares);
+
 export function chooseMove(situation: Situation): Move | undefined {
-  const { periods, threads, shares: before, remainingMs, costMs, moves } = situation;
+  const { periods, threads, shares: before, capacities, remainingMs, costMs, moves } = situation;
   if (moves >= limits.rebalancesMax || before.includes(0)) return undefined;
   // Costly moves need longer evidence, and so does each further one.
   const affordableMs = Math.min(patience.fraction * remainingMs, patience.maxMs);
@@ -94,15 +105,23 @@ export function chooseMove(situation: Situation): Move | undefined {
     const [, low, high] = relativeTimes.map((times) => times[rank]!).sort((a, b) => a - b);
     return (low! + high!) / 2;
   });
-  const shares = apportion(situation, typical);
-  const computeSavedMs = (period: Period) => {
+  const computeSavedMs = (period: Period, counts: readonly number[]) => {
     const times = measurePartitions(situation, period);
-    const predict = (rank: number) => Math.ceil(shares[rank]! / threads[rank]!) * times[rank]!;
-    return Math.max(...period.busyMs) - maxBy(upTo(shares.length), predict, 0);
+    const predict = (rank: number) => Math.ceil(counts[rank]! / threads[rank]!) * times[rank]!;
+    const overheadMs = counts === alone ? (period.overheadMs ?? 0) : 0;
+    return Math.max(...period.busyMs) + overheadMs - maxBy(upTo(counts.length), predict, 0);
   };
-  if (recent.some((period) => computeSavedMs(period) < minGain * Math.max(...period.busyMs)))
+  const divided = apportion(situation, typical);
+  const alone = before.map((_, rank) => (rank === 0 ? sumBy(before) : 0));
+  const isBetterAlone = (period: Period) =>
+    Boolean(period.overheadMs) && computeSavedMs(period, alone) > computeSavedMs(period, divided);
+  const shares = capacities[0]! >= alone[0]! && recent.every(isBetterAlone) ? alone : divided;
+  if (
+    recent.some((period) => computeSavedMs(period, shares) < minGain * Math.max(...period.busyMs))
+  )
     return undefined;
-  const savedFraction = sumBy(recent, (period) => computeSavedMs(period) / period.ms) / quarters;
+  const savedFraction =
+    sumBy(recent, (period) => computeSavedMs(period, shares) / period.ms) / quarters;
   if (savedFraction * remainingMs <= costMargin * costMs) return undefined;
   return { before, shares, speeds: typical.map((time) => Math.min(...typical) / time) };
 }

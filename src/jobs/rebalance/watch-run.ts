@@ -27,6 +27,8 @@ type RunContext = {
   readonly costMs: number;
   /** The partitions that a move distributes. The run continues with these, even if it has fewer now. */
   readonly partitions: number;
+  /** True if rank 0 may finish the training alone. */
+  readonly mayGoAlone: boolean;
   measureHeadroom(): number;
 };
 
@@ -40,7 +42,17 @@ type WatchedRun = {
 const stateCopies = 4;
 
 export async function watchRun(
-  { host, world, job, monitor, startMs, costMs, partitions, measureHeadroom }: RunContext,
+  {
+    host,
+    world,
+    job,
+    monitor,
+    startMs,
+    costMs,
+    partitions,
+    mayGoAlone,
+    measureHeadroom,
+  }: RunContext,
   ...[program, request, hooks = {}]: Parameters<Host['run']>
 ): Promise<WatchedRun> {
   const pausing = openPausing(host.arena, host.threads);
@@ -69,6 +81,7 @@ export async function watchRun(
     ended,
     sample: () => ({
       busyMs: pausing.takeBusyMs(),
+      overheadMs: mayGoAlone ? pausing.takeOverheadMs() : 0,
       headroom: measureHeadroom(),
       remainingMs: world.rank === 0 ? estimateFromPasses(meter, performance.now() - startMs) : 0,
       costMs,

@@ -95,6 +95,7 @@ function computeTimeShares({
   world,
   startMs,
   loadedMs,
+  isReloaded,
 }: LoadedTraining): TimeShares | undefined {
   const idle = host.takeIdleTime?.();
   if (idle === undefined || host.world.size === 1) return undefined;
@@ -107,7 +108,7 @@ function computeTimeShares({
     communication,
     waiting,
     sharedCores: host.world.sharesCores === true,
-    trainedAlone: world.size === 1,
+    trainedAlone: world.size === 1 && isReloaded !== true,
   };
 }
 

@@ -299,7 +299,7 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     ['explain', '', 'cluster centers'],
     ['predict', 'FILE', 'assign new rows to clusters'],
   ],
-  rebalancing: 'exact',
+  rebalancing: 'portable',
   formula: [
     'Σ_i w_i min_k ‖s (x_i − c_k)‖²',
     'c_k: centers; s = 1, or 1/std of numeric features with --standardize; w_i: sample weight',

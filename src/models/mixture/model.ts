@@ -291,7 +291,7 @@ export const gaussianMixture = defineModel<'samples', typeof options, Facts>({
     ['explain', '', 'component means'],
     ['predict', 'FILE', 'component and log density of each row'],
   ],
-  rebalancing: 'exact',
+  rebalancing: 'portable',
   formula: [
     '−(1/n) Σ_i w_i ln Σ_k π_k N(x_i | μ_k, Σ_k)',
     'π_k: weight of component k; w_i: sample weight, with mean 1',

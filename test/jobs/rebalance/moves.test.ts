@@ -106,6 +106,26 @@ for (const line of [...some(lines, 3), ...quickLines]) {
   });
 }
 
+/** Waits for the training: loading has no overhead. */
+const leaveAlone = ({ shares: before, periods }: Situation): Move | undefined =>
+  periods.at(-1)!.overheadMs === undefined
+    ? undefined
+    : { before, shares: [sumBy(before), 0], speeds: [1, 1] };
+
+const portable = [...lines, ...quickLines].filter((line) => /^(?!fm|sv|mlr|logistic)/.test(line));
+
+for (const line of some(portable, 1)) {
+  test(`rank 0 finishes alone with the same model: ${line.replace(/\/\S*\//g, '')}`, async () => {
+    const still = await train(`${line} ${exact} --no-rebalance`);
+    const moved = await train(`${line} ${exact} --rebalance`, leaveAlone);
+    assert.equal(
+      moved.moves.map(({ shares }) => shares),
+      [[1, 0]],
+    );
+    assert.equal([moved.modelHash, moved.nIter], [still.modelHash, still.nIter]);
+  });
+}
+
 test('rebalancing repeats no epoch or message, even with checkpoints', async () => {
   const folder = `${classes}.state`;
   const still = await train(`${boosting} --no-rebalance`);

@@ -5,7 +5,11 @@ import { describeMove } from '../../../src/jobs/rebalance/event.ts';
 import { chooseMove, type Period, type Situation } from '../../../src/jobs/rebalance/policy.ts';
 import { ProgressMeter } from '../../../src/jobs/rebalance/progress.ts';
 
-type Job = Partial<Situation> & { readonly iterations?: number; readonly networkMs?: number };
+type Job = Partial<Situation> & {
+  readonly iterations?: number;
+  readonly networkMs?: number;
+  readonly mayGoAlone?: boolean;
+};
 
 /** Runs a job whose partitions take 25 ms times `slowdown`, with ±10% of noise. Returns its moves. */
 function simulate(slowdown: (rank: number, seconds: number) => number, job: Job = {}) {
@@ -24,7 +28,7 @@ function simulate(slowdown: (rank: number, seconds: number) => number, job: Job 
     );
     const ms = Math.max(...busyMs) + networkMs;
     nowMs += ms;
-    periods.push({ ms, busyMs });
+    periods.push({ ms, busyMs, overheadMs: job.mayGoAlone ? networkMs : 0 });
     const move = chooseMove({
       periods,
       threads,
@@ -48,6 +52,18 @@ const halfSpeed = (rank: number) => (rank === 1 ? 2 : 1);
 test('a host at half speed loses partitions once, and early', () => {
   assert.equal(listShares(halfSpeed), [[11, 5]]);
   assert.ok(simulate(halfSpeed, { iterations: 150 })[0]!.seconds < 2.5);
+});
+
+test('a host that costs more than it brings gets no rows, if rank 0 has the memory', () => {
+  const job = { mayGoAlone: true, networkMs: 170 };
+  assert.equal(listShares(halfSpeed, job), [[16, 0]]);
+  assert.equal(listShares(halfSpeed, { ...job, networkMs: 80 }), [[11, 5]]);
+  assert.equal(listShares(halfSpeed, { ...job, capacities: [15, 15] }), [[11, 5]]);
+  assert.equal(listShares(halfSpeed, { ...job, mayGoAlone: false }), [[11, 5]]);
+  assert.equal(
+    listShares(() => 1, job),
+    [],
+  );
 });
 
 test('hosts of similar speed are not rebalanced', () => {

@@ -198,7 +198,7 @@ export const sparseCoding = defineModel<'samples', typeof options, SparseCodingF
   name: 'sparse-coding',
   needsOrigin: 'sparse-coding has no intercept',
   summary: 'sparse coding (dictionary learning)',
-  rebalancing: 'exact',
+  rebalancing: 'portable',
   formula: [
     'Σ_i w_i (½ ‖x_i − Dᵀ c_i‖² + λ Σ |c_i|)',
     '‖d_t‖ ≤ 1 for each atom; with --non-negative C, D ≥ 0; w_i: sample weight',

@@ -353,7 +353,7 @@ export const dml = defineModel<'samples', typeof options, DmlFacts>({
     ['predict', 'FILE', 'predict new rows'],
   ],
   noWeights: msg`the model trains on pairs of rows; choose them with --similar and --dissimilar`,
-  rebalancing: 'exact',
+  rebalancing: 'portable',
   formula: [
     '(1/|S|) Σ_S ‖L s (x − y)‖² + λ (1/|D|) Σ_D max(0, c − ‖L s (x − y)‖²)',
     'S: similar pairs, D: dissimilar pairs; s = 1, or 1/std of numeric features with --standardize',

@@ -191,7 +191,7 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
   name: 'nmf',
   needsOrigin: 'nmf has no intercept',
   summary: 'non-negative matrix factorization',
-  rebalancing: 'exact',
+  rebalancing: 'portable',
   formula: [
     'D(X, Y) + λ (α (Σ w + Σ h) + (1 − α)/2 (‖W‖² + ‖H‖²))',
     'Y = W H; W, H ≥ 0; D = ½ ‖X − Y‖², or with --beta-loss kullback-leibler Σ x log(x / y) − x + y',

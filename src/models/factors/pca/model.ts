@@ -78,7 +78,7 @@ const common = {
     ['explain', '', 'component loadings'],
     ['predict', 'FILE', 'predict new rows'],
   ],
-  rebalancing: 'exact',
+  rebalancing: 'portable',
   purpose: 'patterns',
   input: 'samples',
   labels: 'none',

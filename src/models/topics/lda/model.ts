@@ -261,7 +261,7 @@ export const lda = defineModel<'corpus', typeof options, LdaFacts>({
   purpose: 'media',
   everyday: ['nComponents', 'maxIter', 'page'],
   input: 'corpus',
-  rebalancing: 'exact',
+  rebalancing: 'portable',
   choosePartitions: chooseCorpusPartitions,
   countPartitions: countGridPartitions,
   spreads: () => true,

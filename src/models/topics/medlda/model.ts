@@ -316,7 +316,7 @@ export const medlda = defineModel<'corpus', typeof options, MedldaFacts>({
   purpose: 'media',
   everyday: ['nComponents', 'maxIter', 'page'],
   input: 'corpus',
-  rebalancing: 'exact',
+  rebalancing: 'portable',
   labels: 'class',
   noProbabilities: 'its class scores are not probabilities',
   defaultMaxIter,

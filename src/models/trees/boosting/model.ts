@@ -39,7 +39,7 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
   traits: { family: 'boosting', stepUnit: 'round' },
   otherNames: ['xgboost', 'lightgbm', 'catboost'],
   classPrefix: 'GradientBoosting',
-  rebalancing: 'exact',
+  rebalancing: 'portable',
   purpose: 'column',
   formula: [
     '(1/W) Σ_i w_i loss(y_i, s(x_i))',
