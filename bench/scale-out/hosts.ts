@@ -28,7 +28,7 @@ export type HostsRun = {
 
 type HostsOptions = {
   /** The namespaces of the hosts; by default they use the loopback interface. */
-  readonly network?: readonly NetHost[];
+  readonly network?: readonly Pick<NetHost, 'address' | 'within'>[];
   /** Threads, and cores, of each host; default 1. */
   readonly threads?: number;
   readonly timeoutMs?: number;
