@@ -635,6 +635,8 @@ export type JobHooks = {
     onCheckpoint(written: string): void;
     /** This host cannot take part. */
     onUnfit(fault: Fault): void;
+    /** On rank 0: resolves when the launcher has heard all that was said so far. */
+    sync(): Promise<void>;
     /** Resolves when the model may be saved. */
     requestCommit(result: Partial<TrainDone>): Promise<void>;
   };

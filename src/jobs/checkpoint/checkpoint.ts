@@ -178,7 +178,10 @@ export function loadResumeInfo(
       .at(-1);
     const lost =
       opened && from === null && describeLostCheckpoint(job.launch, { directory, written });
-    if (lost) hooks.onEvent({ kind: 'warning', text: lost });
+    if (lost) {
+      hooks.onEvent({ kind: 'warning', text: lost });
+      await hooks.launcher?.sync();
+    }
     if (written !== undefined) hooks.launcher?.onCheckpoint(written);
     const states = await broadcastStates(comm, localStates);
     const [defaults = {}] = await comm.allGather(

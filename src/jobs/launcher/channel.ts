@@ -20,7 +20,8 @@
 //            <------ notice            the host has received SIGTERM, and goes on working
 //   taken    ------>                   a chunk of output has been written to standard output
 //            <------ result            rank 0 is about to save the model
-//   commit   ------>                   it may do so
+//            <------ sync              rank 0 waits until the launcher has heard its earlier messages
+//   commit   ------>                   the answer to `sync`
 //            <------ done | fault      exactly one, the last message; then the host exits
 //            <------ unfit             in place of `fault`, if the host has failed its check
 //
@@ -49,6 +50,7 @@ export type FromHost =
   | { readonly kind: 'loaded' }
   | { readonly kind: 'paused' }
   | { readonly kind: 'checked' }
+  | { readonly kind: 'sync' }
   | { readonly kind: 'inventory'; readonly inventory: Inventory }
   | { readonly kind: 'checkpointed'; readonly written: string }
   | { readonly kind: 'result'; readonly result: Partial<TrainDone> }

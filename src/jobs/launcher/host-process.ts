@@ -131,16 +131,21 @@ class Requests {
   createHooks(job: Job, end: (message: FromHost) => void): Partial<JobHooks> {
     if (!('launch' in job) || job.launch?.by !== 'launch') return this.#hooks;
     const isRankZero = (job.cluster?.rank ?? 0) === 0;
+    const sync = () =>
+      new Promise<void>((resolve) => {
+        if (!isRankZero) return resolve();
+        this.#commit = resolve;
+        this.#send({ kind: 'sync' });
+      });
     const launcher: JobHooks['launcher'] = {
       onInventory: (inventory) => this.#send({ kind: 'inventory', inventory }),
       onCheckpoint: (written) => this.#send({ kind: 'checkpointed', written }),
       onUnfit: (fault) => end({ kind: 'unfit', fault }),
-      requestCommit: (result) =>
-        new Promise((resolve) => {
-          if (!isRankZero) return resolve();
-          this.#commit = resolve;
-          this.#send({ kind: 'result', result });
-        }),
+      sync,
+      requestCommit: (result) => {
+        this.#send({ kind: 'result', result });
+        return sync();
+      },
     };
     return { ...this.#hooks, launcher };
   }

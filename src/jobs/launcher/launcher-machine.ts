@@ -223,6 +223,7 @@ export class LauncherMachine {
       case 'checked':
       case 'inventory':
       case 'checkpointed':
+      case 'sync':
       case 'result':
         return [];
       case 'paused':

@@ -1,8 +1,8 @@
 // What makes all attempts of a launch the same job: their files, their newest checkpoint, and their result. Rank 0 reports
 // each, and later hosts get them with their job. Pure, for restart-machine.ts.
 //
-// Rank 0 saves the model only after it has handed in its result and got a `commit`. So the launcher knows whether there may
-// be a model, and a rank 0 that has lost its launcher saves none.
+// Rank 0 may lose its launcher and go on for a while. So before a step that later attempts must know of, it waits until it has
+// been heard: before it trains on files that it has listed, before it replaces a lost checkpoint, and before it saves the model.
 import type { Fault } from '../../base/errors.ts';
 import type { JobDone, LaunchInfo, TrainDone } from '../job.ts';
 import type { FromHost } from './channel.ts';
@@ -45,9 +45,8 @@ export class Ledger {
       this.#result = message.result;
       this.#saving.add(attempt);
       this.#record({ mayBeSaved: true });
-      return [{ kind: 'sendCommit', rank: 0 }];
     }
-    return [];
+    return message.kind === 'sync' ? [{ kind: 'sendCommit', rank: 0 }] : [];
   }
 
   #record(news: Partial<LaunchHistory>): void {

@@ -9,7 +9,7 @@
 // trained for as long as it took to load: however often hosts come, they cost at most half of the time.
 //
 // A host that fails its check, or is blamed for a failed attempt, is set aside for a time that doubles with each failure.
-// Blamed hosts return one at a time, so that the next failure shows which it was.
+// The other hosts of that attempt go on alone. Blamed ones return one at a time, so that the next failure shows which it was.
 //
 // A host that has given notice still answers for a while. It is not used until it has been away, or limits.noticeMs is over.
 import { limits } from '../../base/limits.ts';
@@ -87,6 +87,8 @@ export class Membership {
   #leader: number | undefined;
   /** Since when enough hosts stand by for the next change. */
   #enoughSinceMs: number | undefined;
+  /** The last attempt has failed because of some of its hosts, and the next has not begun. */
+  #isRecovering = false;
 
   constructor(config: MembershipConfig) {
     this.#config = config;
@@ -125,6 +127,7 @@ export class Membership {
           if (!host.isBlamed) host.failures = 0;
           else if ('sinceMs' in phase) this.#setAside(host, nowMs, nowMs - phase.sinceMs);
         }
+        this.#isRecovering = (input.blamed?.length ?? 0) > 0;
         this.#phase = { kind: 'waiting', sinceMs: nowMs, isReported: false };
         this.#enoughSinceMs = undefined;
         return [];
@@ -204,6 +207,8 @@ export class Membership {
 
   /** Leaves one blamed host, or as many as the minimum needs. Those with the fewest failures are preferred. */
   #limitBlamed(hosts: readonly HostState[]): readonly HostState[] {
+    const cleared = hosts.filter(({ wasActive }) => wasActive);
+    if (this.#isRecovering && cleared.length >= this.#config.hostsMin) return cleared;
     const blamed = hosts.filter(({ isBlamed }) => isBlamed).sort((a, b) => a.failures - b.failures);
     const others = hosts.filter(({ isBlamed }) => !isBlamed);
     const needed = this.#config.hostsMin - this.#select('active').length - others.length;
@@ -237,7 +242,7 @@ export class Membership {
     const chosen = ordered.slice(0, this.#config.hostsMax);
     for (const host of this.#hosts) host.wasActive = chosen.includes(host);
     for (const host of chosen) host.state = 'active';
-    this.#leader = chosen[0]!.member;
+    [this.#leader, this.#isRecovering] = [chosen[0]!.member, false];
     this.#phase = { kind: 'running', sinceMs: nowMs, growMs: undefined };
     this.#enoughSinceMs = undefined;
     return [{ kind: 'begin', members: listMembers(chosen) }];

@@ -165,6 +165,7 @@ export class MonitorMachine {
       case 'inventory':
       case 'checkpointed':
       case 'result':
+      case 'sync':
       case 'checked':
       case 'unfit':
         return [];

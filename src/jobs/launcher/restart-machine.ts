@@ -52,7 +52,7 @@ type Restart = {
 
 export type RestartOutput =
   | LauncherOutput
-  /** Let rank 0 save the model. */
+  /** Let rank 0 go on: see ledger.ts. */
   | { readonly kind: 'sendCommit'; readonly rank: number }
   /** The attempt has failed because of these hosts. A `resize` follows. */
   | { readonly kind: 'setAside'; readonly members: readonly number[]; readonly fault: Fault }

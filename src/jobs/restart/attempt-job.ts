@@ -77,6 +77,7 @@ export async function openAttempt(
   if (job.launch!.inventory === undefined) {
     const opened = await openJobFiles(exits, job, hooks);
     if (isRankZero(job)) hooks.launcher?.onInventory(await takeInventory(...opened));
+    await hooks.launcher?.sync();
     return opened;
   }
   return openCheckedFiles(exits, job, { hooks, leads: isRankZero(job) }).catch(

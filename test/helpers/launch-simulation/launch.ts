@@ -67,7 +67,8 @@ class SimulatedLaunch {
     if (plan.minHosts === undefined)
       return isAboutHost && told.refused.size > (this.#hasRestarted ? plan.hosts - 1 : plan.spares);
     // The timeout waits for slow hosts that were reached in time.
-    const lateMs = plan.kinds.includes('slowLink') ? 130_000 : 20_000;
+    const queueMs = (plan.hosts * plan.loginMs) / limits.loginsMax;
+    const lateMs = queueMs + (plan.kinds.includes('slowLink') ? 130_000 : 20_000);
     if (text.startsWith('--min-hosts') && time.nowMs < shortUntilMs + lateMs) return true;
     const isNeeded = plan.minHosts === machines.length && told.pass === 0;
     return (isAboutHost && isNeeded) || plan.isDrought;

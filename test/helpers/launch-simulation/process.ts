@@ -23,6 +23,7 @@ export class SimulatedProcess implements RankProcess {
   #isLinked = true;
   #isReleased = false;
   #hasNotified = false;
+  #onCommit: (() => void) | undefined;
   /** The machine's copy has been bad ever since this process began. */
   hasKnownBadCopy: boolean;
   job: TrainJob | undefined;
@@ -45,6 +46,10 @@ export class SimulatedProcess implements RankProcess {
 
   get isAlive(): boolean {
     return this.#phase !== 'gone';
+  }
+
+  get isLinked(): boolean {
+    return this.#isLinked;
   }
 
   #logIn(): void {
@@ -88,6 +93,12 @@ export class SimulatedProcess implements RankProcess {
       onHeard?.();
       this.#listener.message(message);
     });
+  }
+
+  /** Calls `then` once the launcher has heard all earlier messages. */
+  sync(then: () => void): void {
+    this.#onCommit = then;
+    this.tell({ kind: 'sync' });
   }
 
   /** Called every second. */
@@ -166,7 +177,7 @@ export class SimulatedProcess implements RankProcess {
       if (message.kind === 'job') startJob(this, (this.job = message.job as TrainJob));
       else if (message.kind === 'check') checkHost(this, message.job as TrainJob);
       else if (message.kind === 'pause') this.training?.pause();
-      else if (message.kind === 'commit') this.training?.commit();
+      else if (message.kind === 'commit') this.#onCommit?.();
       else if (message.kind === 'stop' && this.training?.isSaving(this) !== true)
         this.fail({ code: 'ERR_ABORTED', message: 'stopped' });
     });

@@ -56,7 +56,7 @@ export function startJob(host: SimulatedProcess, job: TrainJob): void {
   const training = byRun.get(job.cluster?.runId ?? '') ?? new Training(host, job);
   if (job.cluster) byRun.set(job.cluster.runId, training);
   host.training = training;
-  host.step('list', 100, () => checkFiles(host, job, () => training.join(host)));
+  host.step('list', 100, () => checkFiles(host, job, () => training.list(host)));
 }
 
 /** One attempt, from the view of its rank 0. */
@@ -112,10 +112,10 @@ export class Training {
     this.#cluster.after(noticedMs, () => this.#hosts.forEach((one) => one.fail(peerLost)));
   }
 
-  join(host: SimulatedProcess): void {
+  #join(host: SimulatedProcess): void {
     if (!host.isAlive) return;
     if (this.#phase !== 'joining') return host.fail(peerLost);
-    if (host === this.#leader) this.#list();
+    if (host === this.#leader) this.#listen();
     this.#hosts.push(host);
     if (this.#size === 1) host.machine.isFirewalled = false;
     const isBlocked = this.#hosts.some(({ machine }) => machine.isFirewalled);
@@ -125,14 +125,19 @@ export class Training {
   }
 
   /** The first rank 0 defines the files of the job. */
-  #list(): void {
-    const [cluster, { launch, cluster: place }] = [this.#cluster, this.#job];
+  list(host: SimulatedProcess): void {
+    if (host !== this.#leader) return this.#join(host);
+    const [cluster, { launch }] = [this.#cluster, this.#job];
     const files = (this.#progress.files = Number(launch?.inventory?.listing ?? cluster.files));
-    if (launch?.inventory === undefined) {
-      this.#leader.machine.hasBadCopy = this.#leader.hasKnownBadCopy = false;
-      const inventory = { listing: `${files}`, samples: [] };
-      this.#leader.tell({ kind: 'inventory', inventory }, () => (cluster.told.files ||= files));
-    }
+    if (launch?.inventory !== undefined) return this.#join(host);
+    host.machine.hasBadCopy = host.hasKnownBadCopy = false;
+    const inventory = { listing: `${files}`, samples: [] };
+    host.tell({ kind: 'inventory', inventory }, () => (cluster.told.files ||= files));
+    host.sync(() => this.#join(host));
+  }
+
+  #listen(): void {
+    const [cluster, place] = [this.#cluster, this.#job.cluster];
     if (place === undefined) return;
     this.#emit({ kind: 'listening', host: place.host, port: 1 });
     cluster.after(place.joinTimeoutMs, () => this.#phase === 'joining' && this.#fail(peerLost));
@@ -169,7 +174,6 @@ export class Training {
     if (state && state.files !== this.#progress.files)
       return this.#fail({ code: 'ERR_CONFIG', message: 'the data has changed' });
     const text = describeLostCheckpoint(launch, { directory: 'state', written: state?.written });
-    if (text !== undefined) this.#emit({ kind: 'warning', text });
     const { told, plan, findings } = cluster;
     const pass = state?.pass ?? 0;
     if (pass < told.checkpointPass && text === undefined)
@@ -183,14 +187,19 @@ export class Training {
       findings.add('a worker has no partition');
     this.#progress = { ...this.#progress, pass, partitions };
     this.#updates = cluster.out.updates;
-    this.#step('load', 2000, () => this.#request(plan.data, () => this.#begin()));
+    const load = () =>
+      this.#step('load', 2000, () => this.#request(plan.data, () => this.#begin()));
+    if (text === undefined) return load();
+    this.#emit({ kind: 'warning', text }, () => (told.checkpointPass = 0));
+    this.#leader.sync(load);
   }
 
   #begin(): void {
     const cluster = this.#cluster;
     this.#phase = 'training';
     this.#leader.tell({ kind: 'loaded' }, () => {
-      [cluster.isOrderly, cluster.told.pass] = [true, this.#progress.pass];
+      cluster.isOrderly = this.#hosts.every((host) => host.isAlive && host.isLinked);
+      cluster.told.pass = this.#progress.pass;
       if (this.#progress.files !== cluster.told.files) cluster.findings.add('the files differ');
     });
     this.#train();
@@ -230,12 +239,13 @@ export class Training {
     this.#step('result', 200, () => {
       this.#phase = 'saving';
       this.#leader.tell({ kind: 'result', result: { nIter: this.#progress.pass } });
+      this.#leader.sync(() => this.#save());
       this.#emit({ kind: 'finished' });
     });
   }
 
   /** A save is retried until the store is back. */
-  commit(): void {
+  #save(): void {
     const { out, plan, storeUpMs, time } = this.#cluster;
     const downMs = plan.out === 'bucket' ? Math.max(0, storeUpMs - time.nowMs) : 0;
     this.#step('save', downMs + this.#cluster.pick([100, 10_000]), () => {

@@ -182,7 +182,15 @@ function writePackage(folder: string, files: Readonly<Record<string, string>>) {
 
 test('package: includes code, kernels and package.json, but no tests or source maps', () =>
   withFolder(async (folder) => {
-    const scripts = ['host-actor.js', 'a.cjs', 'x.test.js', 'x.bench.js', 'a.js.map', 'T.txt'];
+    const scripts = [
+      'host-actor.js',
+      'a.cjs',
+      'x.test.js',
+      'x.bench.js',
+      'a.js.map',
+      'T.txt',
+      'tab.js',
+    ];
     const sent = await writePackage(folder, {
       'package.json': '{}',
       ...Object.fromEntries(scripts.map((name) => [`build/dist/${name}`, name])),

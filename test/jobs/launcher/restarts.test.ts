@@ -1,6 +1,7 @@
 // When a launch restarts after losing a host. test/jobs/simulation/restarts has the randomized tests.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { describeLostCheckpoint } from '../../../src/jobs/checkpoint/lost-checkpoint.ts';
 import type { JobDone, TrainDone } from '../../../src/jobs/job.ts';
 import type { FromHost } from '../../../src/jobs/launcher/channel.ts';
 import {
@@ -248,6 +249,18 @@ test('notice: a finished training is not paused', () => {
   run.work(3, 12);
   run.say(0, { kind: 'event', event: { kind: 'finished' } });
   assert.is(kinds(run.say(1, { kind: 'notice' })), '');
+});
+
+test('restarts: a rank 0 that finds only an older checkpoint than the last one says so', () => {
+  const run = open();
+  run.work(3, 12);
+  run.say(0, { kind: 'checkpointed', written: '2027-01-02' });
+  run.lose(3, 0);
+  const launch = { by: 'launch', id: 'a', ...run.machine.ledger.history } as const;
+  const describe = (written: string) =>
+    formatMessage(describeLostCheckpoint(launch, { directory: 'state', written }) ?? '');
+  assert.match(describe('2027-01-01'), 'lacks the checkpoint of 2027-01-02');
+  assert.is(describe('2027-01-02'), '');
 });
 
 test('resize: the text names each machine once, and none at the start', () => {

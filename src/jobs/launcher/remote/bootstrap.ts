@@ -64,9 +64,9 @@ const program = [
 
 export const remoteCommand = `node -e '${program}'`;
 
-/** True for files of the package that are sent to other hosts: not tests and source maps. */
+/** True for files of the package that are sent to other hosts: not tests, source maps, and the library that users import. */
 function isShipped(name: string): boolean {
-  return /\.c?js$/.test(name) && !/\.(test|bench)\.js$/.test(name);
+  return /\.c?js$/.test(name) && !/\.(test|bench)\.js$|^(index|tab|embedded)\./.test(name);
 }
 
 function u32(value: number): Buffer {
@@ -83,7 +83,7 @@ export type CodePackage = {
 
 /** The bundles share most of their code, which only a large window finds. A higher quality takes longer than it saves. */
 const compression = {
-  params: { [constants.BROTLI_PARAM_QUALITY]: 3, [constants.BROTLI_PARAM_LGWIN]: 24 },
+  params: { [constants.BROTLI_PARAM_QUALITY]: 4, [constants.BROTLI_PARAM_LGWIN]: 24 },
 };
 
 function createPackage(block: Buffer): CodePackage {
