@@ -4,7 +4,7 @@
 //   update      one pass sums x and x² for each class. A warm start adds its sums to the model's, so batches give the same
 //               model as all their rows at once.
 import { SystemError } from '../../base/errors.ts';
-import { sumBy } from '../../base/lists.ts';
+import { sumBy, upTo } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -24,8 +24,8 @@ import { allocateArray, f64 } from '../core/solver/buffers.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import { countEntries, run, runLocal } from '../core/train/run.ts';
 import { estimateBufferBytes } from '../core/train/size-estimate.ts';
-import { findTensor, viewFloats, type WarmBatch } from '../core/warm-start/axes.ts';
-import { copyFloats, replaceFloats } from '../core/warm-start/open-scales.ts';
+import { findTensor, viewFloats } from '../core/warm-start/axes.ts';
+import { copyFloats } from '../core/warm-start/open-scales.ts';
 import { checkShape } from '../core/warm-start/warm-start-checks.ts';
 import {
   listColumnKinds,
@@ -78,37 +78,69 @@ const countWidePartitions = (data: Samples) =>
     ? countSumPartitions({ ...data, columns: data.columns * data.classes.length }, 1)
     : undefined;
 
-/** Adds the statistics of a saved model to the kernel's sums. */
-function addSaved(cells: Float64Array, { facts }: Saved, { sums, variances }: Statistics): void {
-  const { features: d, classes, classCounts } = facts;
-  classCounts.forEach((count, k) => {
-    const first = (k * cells.length) / classes.length;
-    cells[first]! += count;
-    for (let j = 0; j < d; j++) {
-      const sum = sums[k * d + j]!;
-      cells[first + 1 + j]! += sum;
-      if (variances.length > 0 && count > 0)
-        cells[first + 1 + d + j]! += count * variances[k * d + j]! + sum ** 2 / count;
-    }
-  });
+/** A class has its statistics of a late column as if this many of its earlier rows had those of all classes. */
+const priorRows = 20;
+
+/** For each class and column, the earlier rows that lack it because a later batch has added it. Empty if there are none. */
+function countAbsentRows(arena: Arena, { data, from, newColumns }: Request): Float32Array {
+  const saved = from ? copyFloats(arena, from, 'absentRows') : new Float32Array();
+  const added = (data.schema?.features ?? [])
+    .filter(({ to }) => newColumns?.[to] === 1)
+    .flatMap(({ kind, to, missing = [] }) =>
+      [kind === 'category' || kind === 'words' ? [] : to, missing].flat(),
+    );
+  const absent = new Float32Array(
+    (saved.length || added.length) && data.classes.length * data.columns,
+  );
+  absent.set(saved);
+  for (const j of added)
+    from!.facts.classCounts.forEach((count, k) => (absent[k * data.columns + j] = count));
+  return absent;
 }
 
-/** Counts the earlier rows as missing in the columns that a warm start adds, as a training on all rows would. */
-function fillEarlierRows({ host: { arena } }: Session, from: Saved, batch: WarmBatch): Saved {
-  const { data, newColumns } = batch;
-  const added = data.schema?.features.filter(({ to }) => newColumns?.[to] === 1) ?? [];
-  if (added.length === 0) return from;
-  const { classCounts, binarize } = from.facts;
-  const sums = copyFloats(arena, from, 'sums');
-  for (const feature of added) {
-    const mean = 'mean' in feature ? feature.mean : 0;
-    classCounts.forEach((count, k) => {
-      sums[k * data.columns + feature.to] =
-        count * (binarize === undefined ? mean : Number(mean > binarize));
-      if (feature.missing !== undefined) sums[k * data.columns + feature.missing] = count;
+/**
+ * Adds the statistics of a saved model to the kernel's sums. Those of a late column come from the rows that have it, and
+ * are scaled to all rows.
+ */
+function addSaved(cells: Float64Array, { facts }: Saved, stats: Statistics, absent: Float32Array) {
+  const [{ features: d, classes, classCounts }, { sums, variances }] = [facts, stats];
+  const [width, K] = [cells.length / classes.length, upTo(classes.length)];
+  for (let cell = 0; cell < (variances.length > 0 ? 2 : 1) * d; cell++) {
+    const j = cell % d;
+    const read = (k: number) => {
+      const [count = 0, sum = 0] = [classCounts[k], sums[k * d + j]];
+      return cell < d ? sum : count && count * variances[k * d + j]! + sum ** 2 / count;
+    };
+    if (!K.some((k) => absent[k * d + j]! > 0)) {
+      for (const k of K) cells[k * width + 1 + cell]! += read(k);
+      continue;
+    }
+    const parts = K.map((k) => {
+      const [count = 0, lacking = 0, batch = 0] = [
+        classCounts[k],
+        absent[k * d + j],
+        cells[k * width],
+      ];
+      const [rows, prior] = [Math.max(0, count - lacking), Math.min(lacking, priorRows)];
+      return {
+        rows,
+        prior,
+        batch,
+        sum: count && (read(k) * (rows + prior)) / count,
+        all: count + batch,
+      };
+    });
+    const before = sumBy(parts, ({ sum }) => sum) / sumBy(parts, ({ rows, prior }) => rows + prior);
+    const own = parts.map(
+      ({ sum, prior }, k) => sum - prior * before + cells[k * width + 1 + cell]!,
+    );
+    const pooled = sumBy(own) / sumBy(parts, ({ rows, batch }) => rows + batch);
+    parts.forEach(({ rows, prior, batch, all }, k) => {
+      cells[k * width + 1 + cell] =
+        all && (all * (own[k]! + prior * pooled)) / (rows + batch + prior);
     });
   }
-  return replaceFloats(arena, from, { sums });
+  classCounts.forEach((count, k) => (cells[k * width]! += count));
 }
 
 /** The range factor of each column, by which its variances fit into f32. Empty if all are 1. */
@@ -196,7 +228,8 @@ async function train(session: Session, request: Request): Promise<FitResult<Baye
   const result = await run(session, bayesSums, { data, partitions, options: reading });
   const { sums: cells, negativeColumn } = result.buffers;
   if (negativeColumn[0]! >= 0) refuseNegative(data, negativeColumn[0]!);
-  if (from) addSaved(cells, from, viewStatistics(arena, from));
+  const absentRows = countAbsentRows(arena, request);
+  if (from) addSaved(cells, from, viewStatistics(arena, from), absentRows);
   const { classCounts, sums, variances, factors } = splitSums(cells, reading, data.columns);
   const [kinds, shape] = [listColumnKinds(data, distribution), [reading.K, data.columns]];
   const facts = {
@@ -217,9 +250,9 @@ async function train(session: Session, request: Request): Promise<FitResult<Baye
     tensors: [
       { name: 'sums', shape, at: storeFloats(arena, sums) },
       { name: 'kinds', shape: [data.columns], at: allocateIntegers(arena, kinds), type: 'I32' },
-      ...(reading.hasSquares
-        ? [{ name: 'variances', shape, at: storeFloats(arena, variances) }]
-        : []),
+      ...Object.entries({ variances, absentRows })
+        .filter(([, values]) => values.length > 0)
+        .map(([name, values]) => ({ name, shape, at: storeFloats(arena, values) })),
       ...(factors.length > 0
         ? [{ name: 'rangeFactors', shape: [data.columns], at: storeFloats(arena, factors) }]
         : []),
@@ -288,10 +321,10 @@ export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
     tensors: {
       sums: { column: 1 },
       variances: { column: 1 },
+      absentRows: { column: 1 },
       rangeFactors: { column: 0, initial: 1 },
     },
     learnsFromOneClass: true,
-    adapt: fillEarlierRows,
   }),
   sampleWeights: { scale: 'given' },
   train: resolveThenTrain(resolve, train),

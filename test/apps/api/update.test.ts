@@ -349,6 +349,33 @@ test('a warm start learns a column that was empty, absent or constant, but none 
   ]);
 });
 
+test('naive Bayes learns a late column from the rows that have it, in batches of any size', async () => {
+  const normal = () => times(12, prng.uniform).reduce((sum, x) => sum + x) - 6;
+  const draw = (count: number, effect?: number, classes = 3) =>
+    times(count, (i) => ({
+      size: normal() + 1.5 * (i % classes),
+      ...(effect !== undefined && { late: 100 + 10 * normal() + effect * (i % classes) }),
+      kind: 'abc'[i % classes]!,
+    }));
+  for (const [effect, least] of [
+    [0, 0.66],
+    [50, 0.95],
+  ] as const) {
+    const [estimator, later] = [new P.GaussianNB(oneThread), draw(600, effect)];
+    await estimator.partialFit(draw(6000), 'kind');
+    // The first batch with the column lacks a class.
+    const early = await estimator.partialFit(draw(12, effect, 2), 'kind');
+    if (effect === 0) assert.ok((await early.score(later)).accuracy > least);
+    const next = new P.GaussianNB({
+      ...oneThread,
+      warmStart: await P.load(await P.toBytes(early)),
+    });
+    for (const count of [3, 30]) await next.partialFit(draw(count, effect), 'kind');
+    const { accuracy } = await (await next.partialFit(draw(900, effect), 'kind')).score(later);
+    assert.ok(accuracy > least, `${accuracy} with an effect of ${effect}`);
+  }
+});
+
 test('a network whose first batch was one row learns, also if the next batch adds words', async () => {
   const words = ['red', 'green', 'blue', 'black', 'white', 'pink'];
   const rows = times(41, (i) => {
