@@ -25,6 +25,7 @@ import {
 import { built, lastEvent, packageFolder, perpetuum, withFolder } from '../../helpers/command.ts';
 import { longTest } from '../../helpers/long.ts';
 import { logLoss, squaredError } from '../../helpers/objectives.ts';
+import { captureWarnings } from '../../helpers/warnings.ts';
 
 test.after(close);
 
@@ -196,6 +197,35 @@ test('custom objective: starts at the quantile of skewed amounts, with few zeros
     const start = (await regressor(options).fit(X, amounts)).predictOne(X[0]!);
     assertClose([amounts.filter((one) => one <= start).length / y.length], [quantile], 0.02);
   }
+});
+
+test('custom objective: is compared with a constant, whatever it aims at', async () => {
+  const warns = async (estimator: { fit(X: never, y: never): Promise<object> }, labels: unknown) =>
+    /worse than a constant.*check the sign/.test(
+      String(await captureWarnings(() => estimator.fit(X as never, labels as never))),
+    );
+  const scaleGradients =
+    (factor: (label: number) => number, objective: typeof logLoss) => (batch: ObjectiveBatch) => {
+      objective(batch);
+      batch.labels.forEach((label, i) => {
+        batch.gradients[i]! *= factor(label);
+        batch.hessians[i]! *= Math.abs(factor(label));
+      });
+    };
+  const [noise, rare] = [y.toReversed(), y.toReversed().map((label) => label > 4)];
+  assert.ok(await warns(regressor({ objective: scaleGradients(() => -1, squaredError) }), y));
+  assert.ok(await warns(regressor({ objective: { link: 'log', derivatives: squaredError } }), y));
+  assert.ok(
+    await warns(
+      classifier({ objective: scaleGradients(() => -1, logLoss) }),
+      y.map((one) => one > 3),
+    ),
+  );
+  assert.not.ok(await warns(regressor({ objective: pinball(0.95) }), noise));
+  assert.not.ok(await warns(regressor({ objective: asymmetric(20) }), noise));
+  assert.not.ok(
+    await warns(classifier({ objective: scaleGradients((k) => 1 + 50 * k, logLoss) }), rare),
+  );
 });
 
 test('custom objective: a regressor with a logit link returns from ONNX', () =>

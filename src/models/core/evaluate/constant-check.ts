@@ -96,10 +96,21 @@ async function scoreSample(session: Session, fitted: Fitted, count: number): Pro
   };
 }
 
+const isCustom = ({ facts }: TrainedModel) => 'customObjective' in facts;
+
 /** The classes weigh as they did in the training. */
-function compareClasses({ rows, hasProbabilities }: Sample, { data, options }: Fitted): Comparison {
-  const sizes = data.classes.map(() => 0);
-  for (const [k, weight] of rows) sizes[k]! += weight;
+function compareClasses({ rows, hasProbabilities }: Sample, { data, options, trained }: Fitted) {
+  const [sizes, losses] = [data.classes.map(() => 0), data.classes.map(() => 0)];
+  for (const [k, weight, loss] of rows) {
+    sizes[k]! += weight;
+    losses[k]! += weight * loss;
+  }
+  // A custom objective may weigh the classes in any way. For some weights, the model then beats every constant.
+  if (
+    isCustom(trained) &&
+    sumBy(losses.map((loss, k) => Math.exp(-loss / sizes[k]!) || 0)) * margin >= 1
+  )
+    return undefined;
   const given = resolveOptions(classWeightOption, options).classWeight;
   const [positive, positiveWeight] =
     options['scale-pos-weight'] === undefined
@@ -111,16 +122,21 @@ function compareClasses({ rows, hasProbabilities }: Sample, { data, options }: F
   const weighted = sizes.map((size, k) => size * factors[k]!);
   const total = sumBy(weighted);
   const shares = weighted.map((size) => size / total);
-  const own = sumBy(rows, ([k, weight, loss]) => factors[k]! * weight * loss) / total;
+  const own = sumBy(losses.map((loss, k) => factors[k]! * loss)) / total;
   return hasProbabilities
     ? { name: 'log loss', own, constant: sumBy(shares, (p) => p && -p * Math.log(p)) }
     : { name: 'error rate', own, constant: 1 - Math.max(...shares) };
 }
 
-function* compareNumbers(
-  { rows, loss }: Sample,
-  { trained }: Fitted,
-): Steps<Comparison | undefined> {
+function* compareNumbers({ rows, loss }: Sample, fitted: Fitted): Steps<Comparison | undefined> {
+  const { trained } = fitted;
+  if (isCustom(trained) && loss === undefined) {
+    // A custom objective may aim at any quantile: that which its predictions cover.
+    const covered = sumBy(rows, ([y, weight, value]) => weight * Number(y <= value));
+    const quantile = Math.min(0.99, Math.max(0.01, covered / sumBy(rows, (row) => row[1])));
+    const first = yield* compareNumbers({ rows, loss: { kind: 'quantile', quantile } }, fitted);
+    if (!first || first.own <= margin * first.constant) return undefined;
+  }
   const read = (field: number) => new Float64Array(rows.map((row) => row[field]!));
   // The losses of these models grow linearly, so their constant is the median.
   const isRobust =
@@ -148,6 +164,8 @@ async function compareOnSample(session: Session, fitted: Fitted, count: number) 
 }
 
 function chooseRemedy({ trained, options }: Fitted) {
+  if (isCustom(trained))
+    return msg`check the sign of the gradients and the link of the custom objective, or lower --learning-rate`;
   if (options['learning-rate'] !== undefined) return msg`lower --learning-rate`;
   return Reflect.get(trained.facts, 'distribution') === 'gaussian'
     ? 'it assumes normal, independent features: take the logarithm of those with heavy tails, drop redundant ones, or use trees'

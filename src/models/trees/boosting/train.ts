@@ -53,9 +53,9 @@ export async function trainBoosting(
   const isOwnTrial = trees.held > 0 && earlyStoppingRounds > 0 && options.rounds === undefined;
   const rounds = { value: nIter, source: 'trial', by: 'boosting-trees' } as const;
   const objective = shared.objective ?? fitted.objective;
-  // Only the objective itself can say whether a custom one has beaten the constant.
-  const beatsConstant =
-    loss.kind === 'custom' || (!trees.first && fitted.validation.after <= fitted.validation.before);
+  // The loss of a custom objective is integrated from its gradients, so it falls also if they are wrong.
+  const { before, after } = fitted.validation;
+  const beatsConstant = !loss.custom && !trees.first && after <= before;
   const settings = { options: isOwnTrial ? { rounds } : {} };
   const summary = { run, objective, nIter, beatsConstant, settings };
   const { interval: percent } = options;
