@@ -19,7 +19,7 @@ import type { JobHooks, TrainJob } from '../job.ts';
 import { editMessage } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
-import { addSources, isSetByUser, type OptionSources } from '../../models/core/settings/sources.ts';
+import { addSources, type OptionSources } from '../../models/core/settings/sources.ts';
 import { omitUndefined } from '../../base/optional-fields.ts';
 
 /** The options about the input, in one flat record. */
@@ -68,12 +68,11 @@ export function applyReplay(job: TrainJob, model: LooseModel, source: ReplaySour
   const isAuto = job.model === 'auto';
   if (isAuto) checkReplayIsSingle(job.options);
   else checkReplayedModel(job.model, source.model);
-  const given = { task: job.options['task'], label: job.input.label };
-  const stored = listSettingValues({ ...source.settings.options, ...source.settings.input });
-  const hasOtherTarget = Object.entries(given).some(
-    ([name, value]) => isSetByUser(sources, name) && value !== stored[name],
-  );
-  const replayed = selectReplayed(model, source.settings, sources, hasOtherTarget);
+  const replayed = selectReplayed(model, source, {
+    sources,
+    values: { ...job.options, label: job.input.label },
+    isUpdate: job.warmStart !== undefined,
+  });
   const { maxIter, tol, randomState, ...values } = listSettingValues(replayed.options);
   const flags = Object.entries(values).map(([name, value]) => [kebabCase(name), value] as const);
   const options = Object.entries({

@@ -10,7 +10,9 @@ export function switchToVariant<Model extends LooseModel>(
   { job, model }: { readonly job: TrainJob; readonly model: Model },
   source: Dataset | string | undefined,
 ): { readonly job: TrainJob; readonly model: Model } {
-  if (model.selectVariant === undefined || source === undefined) return { job, model };
+  // The replay of a binary model leaves the variant to the classes.
+  const isOpen = source === model.name && job.warmStart === undefined;
+  if (model.selectVariant === undefined || source === undefined || isOpen) return { job, model };
   const { options } = job;
   const defaults = listDefaults(model.options);
   const given = model.options

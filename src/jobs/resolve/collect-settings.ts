@@ -14,7 +14,12 @@ import {
 } from '../../engine/dataset/schema.ts';
 import type { TrainOutcome, TrainRequest } from '../../models/core/model.ts';
 import { camelCase, type ScalarOptions } from '../../models/core/options/options.ts';
-import type { Setting, SettingMap, Settings } from '../../models/core/settings/settings.ts';
+import {
+  isChoice,
+  type Setting,
+  type SettingMap,
+  type Settings,
+} from '../../models/core/settings/settings.ts';
 import { isSetByUser, type OptionSources } from '../../models/core/settings/sources.ts';
 
 /** The options about the input that are settings. Lists of columns are not: the columns have their own settings. */
@@ -150,8 +155,32 @@ function describeInput(data: Dataset, sources: SettingSources, replayed: Setting
   return { ...described, ...replayed, ...(resolved['tfIdf'] && { tfIdf: resolved['tfIdf'] }) };
 }
 
+/** The settings that say how long a run is. */
+export const runLengths = ['maxIter', 'tol', 'epochs', 'keepsBestEpoch', 'rounds', 'updateShare'];
+
+/** The settings that a replay repeats. An update by an earlier release has lost them, and keeps only what its user has set. */
+export function selectFullTraining({ options, targets, full }: Settings): Settings {
+  if (full) return full;
+  if (!('updateShare' in options || options['rounds']?.value === 0))
+    return { options, ...(targets && { targets }) };
+  const isKept = ([name, setting]: [string, Setting]) =>
+    !runLengths.includes(name) && !isChoice(name, setting);
+  return { options: Object.fromEntries(Object.entries(options).filter(isKept)) };
+}
+
+/** The model's settings. Where it has only the unit of a value, the value is in `given`, and keeps the unit unless it is the user's. */
+const addUnits = (given: SettingMap, chosen: SettingMap = {}): SettingMap =>
+  Object.fromEntries(
+    Object.entries(chosen).flatMap(([name, own]) => {
+      const setting = given[name === 'ridgeAlpha' ? 'alpha' : name];
+      if (own.source !== 'user') return [[name, own]];
+      const isOpen = name in given && (setting?.source === 'default' || setting?.by !== undefined);
+      return isOpen ? [[name, { ...setting, unit: own.unit! }]] : [];
+    }),
+  );
+
 export function collectSettings(
-  { options, maxIter, tol, randomState, replayed, data }: TrainRequest<Dataset>,
+  { options, maxIter, tol, randomState, replayed, data, from }: TrainRequest<Dataset>,
   { settings: chosen, trained: { facts } }: TrainOutcome,
   sources: SettingSources,
 ): Settings {
@@ -166,25 +195,23 @@ export function collectSettings(
   const typeSource = replayed?.input
     ? ({ source: 'replay' } as const)
     : ({ source: 'rule', by: 'column-type' } as const);
+  const shared: SettingMap = {
+    ...('program' in facts ? redactStrings(given) : given),
+    ...replayed?.options,
+    ...(options['task'] === 'auto' &&
+      task !== undefined && { task: { value: task, source: 'rule', by: 'task' } }),
+    ...Object.fromEntries(Object.entries(sources.resolved).filter(([name]) => isOption(name))),
+  };
+  const own = addUnits(shared, chosen?.options);
+  const byTarget = Object.entries(chosen?.targets ?? {}).map(([name, settings]) => {
+    const earlier = replayed?.targets?.[name];
+    return [name, { ...earlier, ...addUnits({ ...shared, ...earlier }, settings) }] as const;
+  });
   return {
-    options: {
-      ...('program' in facts ? redactStrings(given) : given),
-      ...replayed?.options,
-      ...(options['task'] === 'auto' &&
-        task !== undefined && { task: { value: task, source: 'rule', by: 'task' } }),
-      ...Object.fromEntries(Object.entries(sources.resolved).filter(([name]) => isOption(name))),
-      ...chosen?.options,
-    },
+    options: { ...shared, ...own, ...(own['ridgeAlpha'] && { alpha: own['ridgeAlpha'] }) },
     input: describeInput(data, sources, replayed?.input),
     ...(schema && { columns: describeColumns(schema, sources, typeSource) }),
-    ...(chosen?.targets && { targets: mergeTargetSettings(chosen.targets, replayed?.targets) }),
+    ...(chosen?.targets && { targets: Object.fromEntries(byTarget) }),
+    ...(from?.settings && { full: selectFullTraining(from.settings) }),
   };
 }
-
-const mergeTargetSettings = (
-  chosen: NonNullable<Settings['targets']>,
-  replayed: Settings['targets'],
-) =>
-  Object.fromEntries(
-    Object.entries(chosen).map(([name, own]) => [name, { ...replayed?.[name], ...own }]),
-  );

@@ -102,7 +102,7 @@ export async function chooseColumns<Read extends WithData>(
   const { session, model, request } = context;
   const { data } = initial.read;
   // A warm start has the columns of its model.
-  if (!canRunTrial(context, data) || request.from !== undefined) return initial;
+  if (!canRunTrial(context, data) || (request.from ?? request.replayed)) return initial;
   // Many sparse columns would be slow in a model that makes them dense.
   if (!model.columnJudge || model.takesManyCategories?.(initial.options) === false) return initial;
   const candidates = listCandidates(data.schema!, initial.table?.numeric ?? []);

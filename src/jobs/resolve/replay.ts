@@ -1,4 +1,6 @@
-// Replays the settings of a trained model in a new training. They count as given, unless the user has set another value.
+// Replays the settings of a model's last full training. They count as given, unless the user has set another value. What rules
+// and trials chose is converted to the units of the data (../../models/core/settings/resolver.ts), or chosen again if the
+// problem has changed.
 import { editMessage, SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
@@ -6,16 +8,24 @@ import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { SamplesOptions } from '../../data/load/sample-options.ts';
 import type { LooseModel, SharedFacts } from '../../models/core/model.ts';
 import { camelCase } from '../../models/core/options/options.ts';
-import type { SettingMap, Settings } from '../../models/core/settings/settings.ts';
+import { isPerRun } from '../../models/core/options/per-run.ts';
+import { toOptionText } from '../../base/option-text.ts';
+import {
+  isChoice,
+  type Setting,
+  type SettingMap,
+  type Settings,
+} from '../../models/core/settings/settings.ts';
 import { isEnsemble } from '../../models/ensemble/stored.ts';
 import { omitUndefined } from '../../base/optional-fields.ts';
-import { nameTargets } from './collect-settings.ts';
+import { nameTargets, runLengths, selectFullTraining } from './collect-settings.ts';
 import { isSetByUser, type OptionSources } from '../../models/core/settings/sources.ts';
 
 /** What a replay takes of a trained model. */
 export type ReplaySource = {
   readonly model: string;
   readonly settings: Settings;
+  readonly hasMargins: boolean;
   readonly template: NonNullable<SamplesOptions['template']>;
 };
 
@@ -57,13 +67,16 @@ export function createReplaySource(
     throw new SystemError('ERR_CONFIG', msg`${rule}\nremove --settings, and train it again`);
   }
   const { schema, classes = [], features, operatingPoint } = trained.facts;
-  const settings = stored ?? inferSettings(trained);
+  const settings = stored
+    ? { input: stored.input ?? {}, ...selectFullTraining(stored) }
+    : inferSettings(trained);
   const threshold = operatingPoint && {
     value: operatingPoint.threshold,
     source: 'replay' as const,
   };
   return {
     model: trained.model,
+    hasMargins: trained.facts.baseMargin !== undefined,
     settings: { ...settings, input: { ...settings.input, ...(threshold && { threshold }) } },
     template: { classes, ...(schema ? { schema } : features !== undefined && { features }) },
   };
@@ -109,38 +122,66 @@ export function checkReplayIsSingle(options: object): void {
 
 /** Says where an option came from that a replaying training refuses. */
 export function explainReplayFailure(thrown: unknown): unknown {
-  if (!(thrown instanceof SystemError) || thrown.code !== 'ERR_CONFIG') return thrown;
+  if (!(thrown instanceof SystemError) || !/^ERR_(CONFIG|DATA)$/.test(thrown.code)) return thrown;
   const hint = msg`options that you have not set come from --settings; set one to replace it`;
   return editMessage(thrown, (text) => msg`${text}\n${hint}`);
 }
 
-/** The page is an output of one training. */
-const unreplayedOptions = ['page'];
+/** The call that replays. `values`: its options, its label and any list of margins. */
+type Call = {
+  readonly sources: OptionSources;
+  readonly values: Readonly<Record<string, unknown>>;
+  readonly isUpdate: boolean;
+};
 
-/** The stored settings without those that the user has replaced. `hasOtherTarget`: by the label or the task. */
+/** The stored settings that hold for a call. */
 export function selectReplayed(
-  { linkedSettings = [] }: Pick<LooseModel, 'linkedSettings'>,
-  { options, input = {}, targets }: Settings,
-  sources: OptionSources,
-  hasOtherTarget = false,
-): Settings {
+  { linkedSettings = [], options: specs }: Pick<LooseModel, 'linkedSettings' | 'options'>,
+  { settings: { options, input = {}, targets }, hasMargins }: ReplaySource,
+  { sources, values, isUpdate }: Call,
+): Settings & { readonly isOpen?: true } {
+  const stored = listSettingValues({ ...options, ...input });
+  const read = (name: string) => values[name] ?? values[camelCase(name)];
+  const isChanged = (name: string) =>
+    isSetByUser(sources, name) &&
+    read(name) !== 'auto' &&
+    String(toOptionText(read(name)) ?? '') !== String(stored[camelCase(name)] ?? '');
+  const hasOtherTarget = ['task', 'label'].some(isChanged);
+  const isOpen =
+    hasOtherTarget ||
+    hasMargins !== Boolean(read('base-margin') ?? stored['baseMargin']) ||
+    specs.some((spec) => !isPerRun(spec) && isChanged(spec.name));
   const groups = [...linkedSettings, ['threshold', 'costs']];
   const linked = groups.filter((group) => group.some((name) => isSetByUser(sources, name)));
   if (hasOtherTarget || isSetByUser(sources, 'positive')) linked.push(['positive', 'threshold']);
-  const replaced = new Set([...unreplayedOptions, ...Object.keys(sources), ...linked.flat()]);
-  const select = (settings: SettingMap): SettingMap =>
+  // An update finds its own length, which guards against forgetting.
+  if (isUpdate)
+    linked.push(
+      runLengths,
+      specs.filter(isPerRun).map(({ name }) => camelCase(name)),
+    );
+  // The page is an output of one training.
+  const replaced = new Set(['page', ...Object.keys(sources), ...linked.flat()]);
+  const select = (settings: SettingMap, mayOpen = isOpen): SettingMap =>
     Object.fromEntries(
       Object.entries(settings)
-        .filter(([name]) => !replaced.has(name))
-        .map(([name, { value }]) => [name, { value, source: 'replay' }]),
+        .map(([name, setting]) => [name, markReplayed(setting)] as const)
+        .filter(([name, setting]) => !replaced.has(name) && !(mayOpen && isChoice(name, setting))),
     );
   const byTarget = Object.entries(targets ?? {}).map(([name, own]) => [name, select(own)] as const);
   return {
     options: select(options),
-    input: select(input),
+    input: select(input, false),
     ...(targets && { targets: Object.fromEntries(byTarget) }),
+    ...(isOpen && { isOpen }),
   };
 }
+
+const markReplayed = (setting: Setting): Setting => ({
+  ...setting,
+  source: 'replay',
+  ...(setting.source === 'default' && { by: 'default' }),
+});
 
 /** The values of those settings that have one of these names, if any are given. */
 export const listSettingValues = (settings: SettingMap = {}, names?: readonly string[]) =>

@@ -34,13 +34,13 @@ const share = 0.2;
 /** Loose stopping rules: predictions settle long before the objective converges. */
 const quickTraining = { tol: 1e-3, maxIter: undefined, isTrial: true } as const;
 
-/** True for a new training on a labelled table in memory, unless it replays settings. */
+/** True for a new training on a labelled table in memory, unless it replays choices. */
 export const suitsTrial = (
   { isResumed, request }: DefaultsContext<unknown>,
   data: Dataset,
 ): data is Samples =>
   isResumed !== true &&
-  request.replayed === undefined &&
+  (request.replayed === undefined || 'isOpen' in request.replayed) &&
   data.kind === 'samples' &&
   data.schema !== undefined &&
   (data.spill ?? data.targets) === undefined &&

@@ -20,17 +20,21 @@ type Context = Omit<DefaultsContext<unknown>, 'reload' | 'readAlone'>;
 const penaltyOptions = ['C', 'lambda', 'alpha'];
 const radiusOptions = ['eps', 'cluster-selection-epsilon'];
 
+/** A replayed choice is not meant for unscaled values. */
+const isGiven = ({ sources, request }: Context, name: string) =>
+  isFixed(sources, name) && request.replayed?.options[name]?.by === undefined;
+
 /** The given option whose value is meant for unscaled columns. With an RBF kernel, the penalty is on weights of rows. */
-function findUnscaledOption({ sources, model }: Context, options: ModelOptions) {
-  const isSet = (name: string) => isFixed(sources, name) && options[name] !== undefined;
-  if (model.comparesRows === true)
+function findUnscaledOption(context: Context, options: ModelOptions) {
+  const isSet = (name: string) => isGiven(context, name) && options[name] !== undefined;
+  if (context.model.comparesRows === true)
     return radiusOptions.find((name) => isSet(name) && options[name] !== 0);
   return options['kernel'] === 'rbf' ? undefined : penaltyOptions.find(isSet);
 }
 
 /** True if no option decides the scaling. Centring would change the directions that the cosine and the inner product compare. */
 export const isScalingOpen = (context: Context, options: ModelOptions): boolean =>
-  !isFixed(context.sources, 'standardize') &&
+  !isGiven(context, 'standardize') &&
   findUnscaledOption(context, options) === undefined &&
   options['metric'] !== 'cosine' &&
   options['metric'] !== 'inner-product';
@@ -59,9 +63,10 @@ export async function withScaling<Read extends { readonly data: Dataset }>(
   context: Context,
   setup: TrainingSetup<Read>,
 ): Promise<TrainingSetup<Read>> {
-  const isKept = context.keepsScaling === true || isFixed(context.sources, 'standardize');
+  const isKept = context.keepsScaling === true || isGiven(context, 'standardize');
   const isInherited = setup.settings?.['standardize']?.by === 'warm-start';
   if (setup.options['standardize'] !== false || isKept || isInherited) return setup;
+  if (isFixed(context.sources, 'standardize')) return withMatrixScaling(context, setup);
   const { arena } = context.session.host;
   const mark = arena.mark();
   const standardize = await chooseStandardize(context, setup.options, setup.read.data);
@@ -71,8 +76,7 @@ export async function withScaling<Read extends { readonly data: Dataset }>(
     by: 'standardize',
     options: { standardize },
   });
-  const isUsedAsItIs = context.model.scalePenalty !== undefined && !hasUnits(setup.read.data);
-  return isUsedAsItIs ? withMatrixScaling(context, scaled) : scaled;
+  return hasUnits(setup.read.data) ? scaled : withMatrixScaling(context, scaled);
 }
 
 /** Resolves the scaling of a linear model's matrix, which is used as it is unless its values are tiny or huge. */
@@ -83,7 +87,12 @@ export async function withMatrixScaling<Read extends { readonly data: Dataset }>
   const { options, read } = setup;
   const { data } = read;
   const isMatrix = data.kind === 'samples' && data.schema === undefined && data.storage !== 'u8';
-  if (!isMatrix || isFixed(context.sources, 'standardize') || options['kernel'] === 'rbf')
+  if (
+    !isMatrix ||
+    !context.model.scalePenalty ||
+    isGiven(context, 'standardize') ||
+    options['kernel'] === 'rbf'
+  )
     return setup;
   const isOpen = isScalingOpen(context, options);
   const chosen = await chooseMatrixScaling(context, { data, options }, isOpen);

@@ -147,6 +147,7 @@ async function resolveRegCovar(
   const unit = rangeFactor === 1 ? chooseRegCovarUnit(variance) : variance;
   const own =
     standardize || variance === 0 ? usualRegCovar : roundToDigits(usualRegCovar * unit, 2);
+  resolver.followUnits({ regCovar: own });
   resolver.applyRule('mixture-reg-covar', {
     regCovar: from ? (from.facts.regCovar ?? usualRegCovar) : own,
   });

@@ -186,10 +186,6 @@ export const neighbours = defineModel<'samples', typeof options, NeighboursFacts
   keptOptions: () => ({ standardize: 'because the saved rows are stored with their scaling' }),
   axes: declarePointAxes,
   sampleWeights: { scale: 'counts' },
-  linkedSettings: [
-    ['nNeighbors', 'repeatsRows'],
-    ['standardize', 'scalesJointly'],
-  ],
   train: resolveThenTrain(resolveNeighbours, storeRows),
   predict,
 });

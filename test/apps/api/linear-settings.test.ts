@@ -65,9 +65,14 @@ for (const [Class, options, rows, name, by] of cases) {
     assert.equal(await replays[0]!.predict(rows), await model.predict(rows));
     for (const { summary } of replays) {
       const settings = summary.settings!.options;
-      assert.equal(settings[name], { value: chosen.value, source: 'replay' });
+      const { value, unit = 1, ...origin } = settings[name]!;
+      assert.equal(origin, { source: 'replay', by });
+      assert.is(
+        Math.fround(Number(value) / unit),
+        Math.fround(Number(chosen.value) / (chosen.unit ?? 1)),
+      );
       assert.equal(
-        Object.keys(settings).filter((key) => settings[key]!.by !== undefined),
+        Object.keys(settings).filter((key) => /rule|trial/.test(settings[key]!.source)),
         [],
       );
     }

@@ -92,8 +92,12 @@ test('replayed settings keep the task, the label and the positive class', () =>
     assert.is((await train('fresh', numbers!)).settings!.options['task']!.value, 'regression');
     const { settings } = await train('replayed', numbers!, { settings: first.out, randomState: 1 });
     assert.equal(settings!.options['randomState'], { value: 1, source: 'user' });
-    assert.equal(settings!.options['task'], { value: 'classification', source: 'replay' });
-    assert.equal(settings!.input!['label'], { value: 'y', source: 'replay' });
+    assert.equal(settings!.options['task'], {
+      value: 'classification',
+      source: 'replay',
+      by: 'task',
+    });
+    assert.equal(settings!.input!['label'], { value: 'y', source: 'replay', by: 'label' });
   }));
 
 test('each setting names its source, and a loaded model has the same settings', () =>

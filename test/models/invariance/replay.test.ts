@@ -20,8 +20,14 @@ function listSettings({ options, input = {}, columns = [], targets = {} }: Setti
   );
 }
 
+/** A value with a unit counts in that unit. */
 const listValues = (settings: Settings) =>
-  Object.fromEntries(listSettings(settings).map(({ name, value }) => [name, value]));
+  Object.fromEntries(
+    listSettings(settings).map(({ name, value, unit }) => [
+      name,
+      unit ? Math.fround(Number(value) / unit) : value,
+    ]),
+  );
 
 async function replay({ variant, directory, result }: Fit, rows: readonly Row[]) {
   const job = parseTrainJob(

@@ -8,6 +8,7 @@ import type { Defined } from '../../../models/core/define.ts';
 import { rejectNumericLabels } from '../../../models/core/prepare/labels.ts';
 import type { Session, TrainedModel } from '../../../models/core/model.ts';
 import {
+  camelCase,
   toModelOptions,
   type ModelOptions,
   type OptionTable,
@@ -83,7 +84,9 @@ function checkTask(
 }
 
 const listGivenNames = ({ table }: Learner | Chooser, fit: ClassFitOptions) =>
-  Object.keys(toModelOptions(table, fit));
+  Object.keys(toModelOptions(table, fit)).filter(
+    (name) => fit.replay?.settings.options[camelCase(name)]?.by !== 'default',
+  );
 
 /** The model of a replay, or the variant that a warm start continues; else the class's own. @throws ERR_CONFIG */
 function keepSavedVariant(
@@ -91,7 +94,9 @@ function keepSavedVariant(
   params: ClassFitOptions,
   replayed?: Pick<Learner, 'name'>,
 ) {
-  const saved = replayed ?? learner.variants?.find(({ name }) => findWarmStart(params, name));
+  // The replay of a binary model leaves the variant to the classes.
+  const kept = replayed === learner.variants?.[0] ? undefined : replayed;
+  const saved = kept ?? learner.variants?.find(({ name }) => findWarmStart(params, name));
   if (saved === undefined) return learner;
   const variant = learner.selectVariant?.(saved.name, listGivenNames(learner, params)) ?? saved;
   return variant as Learner | Chooser;
@@ -288,7 +293,11 @@ function planFit(
   { labels, earlier }: { readonly labels: Labelling; readonly earlier: ReadingRules | undefined },
 ) {
   const { matrixDefaults } = learner as Partial<Learner>;
-  const replay = applyReplay(params, listReplayable(learner, params), labels);
+  const replay = applyReplay(params, listReplayable(learner, params), {
+    labels,
+    y: fitInput.y,
+    baseMargin: fitInput.roles?.baseMargin,
+  });
   const [own, { validation: given, roles, ...input }] = moveWeightList(replay.params, fitInput);
   const model = keepSavedVariant(learner, params, replay.model);
   const fit = earlier ? own : inheritOptions(own, model, Object.keys(omitUndefined({ ...roles })));

@@ -27,7 +27,7 @@ export type ResolvedParams = FitOptions &
     readonly inherited?: ModelOptions;
   };
 
-type Replaying = Pick<LooseModel, 'name' | 'linkedSettings'>;
+type Replaying = Pick<LooseModel, 'name' | 'options' | 'linkedSettings'>;
 
 /**
  * The options with the replayed values, and the one of `models` that they are for.
@@ -36,7 +36,11 @@ type Replaying = Pick<LooseModel, 'name' | 'linkedSettings'>;
 export function applyReplay<Params extends ResolvedParams, Model extends Replaying>(
   params: Params,
   models: readonly Model[],
-  labels?: Labelling,
+  {
+    labels,
+    y,
+    baseMargin,
+  }: { readonly labels?: Labelling; readonly y?: unknown; readonly baseMargin?: unknown } = {},
 ): { readonly params: Params; readonly model?: Model } {
   const { settings: from, table, sources = {} } = params;
   if (from === undefined) return { params };
@@ -55,7 +59,13 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
   checkReplayedModel(model.name, source.model);
   if (settings === undefined)
     warnOnce(formatForLibrary(incompleteReplayWarning), 'INCOMPLETE_SETTINGS');
-  const replayed = selectReplayed(model, source.settings, sources);
+  const stored = source.settings.input?.['label']?.value;
+  const isOtherLabel = typeof y === 'string' && y !== (stored ?? y);
+  const replayed = selectReplayed(model, source, {
+    sources: isOtherLabel ? addSources(sources, ['label'], 'implied') : sources,
+    values: { ...params, label: y, baseMargin: baseMargin ?? Reflect.get(params, 'baseMargin') },
+    isUpdate: Boolean(params.warmStart),
+  });
   const task = source.settings.options['task']?.value;
   const { task: ownTask = labels === 'class' ? 'classification' : task } = params as {
     readonly task?: string;

@@ -3,7 +3,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { AnyFacts, Checkpointer, Session, TrainRequest } from '../model.ts';
 import type { FitResult } from '../train/fit-result.ts';
-import type { Setting, SettingMap } from './settings.ts';
+import { isChoice, type Setting, type SettingMap } from './settings.ts';
 
 /** Records the choices of a model. `Chosen`: the settings that it may choose. They are options, or have names of their own. */
 export type Resolver<Chosen> = {
@@ -15,6 +15,10 @@ export type Resolver<Chosen> = {
   applyRule<Name extends keyof Chosen>(by: string, values: Pick<Chosen, Name>): Pick<Chosen, Name>;
   /** Takes the winner of the trial `by`, in place of what rules have chosen. None of its settings may be fixed. */
   acceptTrial(by: string, winner: Partial<Chosen>): void;
+  /** Declares the unit that settings have on this data. Replayed choices are converted to it, in the options too. */
+  followUnits(units: Readonly<Record<string, number>>): void;
+  /** Opens the replayed choices again, in the options too: the data no longer allows them. */
+  reopen(): void;
 };
 
 const listFixed = (values: object) =>
@@ -31,13 +35,24 @@ export function createResolver<Chosen>(
   replayed: SettingMap = {},
   checkpoint?: StoredSettings,
 ) {
-  const fixed = Object.fromEntries([
-    ...listFixed(toValues(replayed)),
-    ...listFixed(given),
-  ]) as Partial<Chosen>;
-  const chosen: Record<string, Setting> = {};
+  const fixed = Object.fromEntries([...listFixed(toValues(replayed)), ...listFixed(given)]);
+  const options: Record<string, unknown> = { ...given, ...fixed };
+  const [chosen, scaled]: [Record<string, Setting>, Record<string, Setting>] = [{}, {}];
   const resolver: Resolver<Chosen> = {
-    fixed,
+    fixed: fixed as Partial<Chosen>,
+    followUnits(units) {
+      for (const [name, unit] of Object.entries(units).filter(([, size]) => size > 0)) {
+        const earlier = name in fixed ? replayed[name] : undefined;
+        const value = Number(earlier?.value) * (unit / (earlier?.unit ?? unit));
+        if (earlier?.unit) options[name] = fixed[name] = value;
+        // The job knows whose the other values are.
+        scaled[name] = { ...(earlier?.unit ? earlier : { source: 'user' }), value, unit };
+      }
+    },
+    reopen() {
+      for (const [name, setting] of Object.entries(replayed))
+        if (isChoice(name, setting)) [fixed, options].forEach((values) => delete values[name]);
+    },
     isGiven: (name) => name in fixed && replayed[name]?.by === undefined,
     applyRule(by, values) {
       for (const [name, computed] of Object.entries(values as Record<string, Setting['value']>)) {
@@ -60,7 +75,7 @@ export function createResolver<Chosen>(
       }
     },
   };
-  return { resolver, chosen: chosen as SettingMap };
+  return { resolver, options, scaled, chosen: chosen as SettingMap };
 }
 
 /** The options as `train` sees them. */
@@ -89,14 +104,19 @@ export const resolveThenTrain =
   ): Promise<FitResult<Facts>> => {
     const checkpoint = session.checkpointer?.openSettings?.();
     const own = createResolver<Chosen>(request.options, request.replayed?.options, checkpoint);
-    const { resolver } = own;
-    const fixed = { ...request.options, ...resolver.fixed };
-    const shared = await resolve(session, { ...request, options: fixed }, resolver);
+    const shared = await resolve(
+      session,
+      { ...request, options: own.options as Options },
+      own.resolver,
+    );
     // The state of a run fits only the settings that it began with, whatever today's rules and trials choose.
     const chosen = { ...own.chosen, ...(checkpoint?.saved?.isComplete && checkpoint.saved.chosen) };
     checkpoint?.keep({ chosen, isComplete: true });
-    const options = { ...fixed, ...toValues(chosen) };
+    const options = { ...own.options, ...toValues(chosen) };
     const resolved = { ...request, options: options as unknown as Resolved<Options, Chosen> };
     const fitResult = await train(session, resolved, shared);
-    return { ...fitResult, settings: { options: { ...fitResult.settings?.options, ...chosen } } };
+    const settings = { ...fitResult.settings?.options, ...chosen };
+    for (const [name, setting] of Object.entries(own.scaled))
+      settings[name] = { ...setting, ...settings[name] };
+    return { ...fitResult, settings: { options: settings } };
   };

@@ -6,8 +6,10 @@ export type Setting = {
   readonly value: number | string | boolean | readonly (number | string)[];
   /** `default`: a constant. `replay`: the settings of another model. */
   readonly source: 'user' | 'default' | 'rule' | 'trial' | 'replay';
-  /** The name of the rule or trial. */
+  /** The name of the rule or trial. A replay keeps it, has `default` for a constant, and none for a value of the user. */
   readonly by?: string;
+  /** For a choice that follows the scale of the weights, the target or the features: that scale. A replay keeps value / unit. */
+  readonly unit?: number;
 };
 
 /** Settings by name. Options have their names in programs, such as `learningRate`. */
@@ -23,7 +25,19 @@ export type Settings = {
   readonly columns?: readonly (Setting & { readonly columnNames: readonly string[] })[];
   /** If each target or quantile has a model of its own: what was chosen for each. */
   readonly targets?: Readonly<Record<string, SettingMap>>;
+  /** After a warm start: the settings of the last full training, which a replay repeats. */
+  readonly full?: Settings;
 };
+
+/** Settings that describe the input, and the winners of searches that the user has asked for. */
+const lastingChoices =
+  /^(task|standardize|tf-idf|warm-start|search|auto|(cluster|topic)-count|boosting-early-stopping)$/;
+
+/** True for a hyperparameter that was chosen for one problem, and is chosen again for another. A default penalty is one. */
+export const isChoice = (name: string, { by }: Setting): boolean =>
+  by === 'default'
+    ? /^(C|lambda|alpha|ridgeAlpha)$/.test(name)
+    : by !== undefined && !lastingChoices.test(by);
 
 /** A replayed setting that is no option, for the stages that all models share. */
 export const getReplayed = (request: { readonly replayed?: Settings | undefined }, name: string) =>

@@ -38,7 +38,7 @@ function readLastingValue({ options, settings }: SavedOptions, { name }: OptionS
   if (setting === undefined) return value;
   // A number of clusters or topics that was chosen is the shape of the model.
   if (value === 'auto' && setting.source === 'trial') return setting.value;
-  if (setting.source === 'default') return isStrength(name) ? undefined : value;
+  if ([setting.source, setting.by].includes('default')) return isStrength(name) ? undefined : value;
   const isChosen = setting.by !== undefined && setting.by !== 'warm-start';
   return isChosen && !searches.includes(setting.by) ? undefined : value;
 }

@@ -131,9 +131,9 @@ async function resolveAlpha(
     means.reduce((sum, mean, j) => sum + mean ** 2 + deviations[j]! ** 2, 0),
   );
   const isShort = length > 0 && length < minUsualLength;
-  resolver.applyRule('sparse-coding-alpha', {
-    alpha: from?.facts.lambda ?? (isShort ? roundToDigits(shortRowShare * length, 2) : 1),
-  });
+  const alpha = from?.facts.lambda ?? (isShort ? roundToDigits(shortRowShare * length, 2) : 1);
+  resolver.followUnits({ alpha });
+  resolver.applyRule('sparse-coding-alpha', { alpha });
 }
 
 async function trainRows(

@@ -32,7 +32,6 @@ import { chooseMfPartitions, estimateMfMemory, estimateMfDiskBytes } from './siz
 import {
   defaultMaxIter,
   defaultTol,
-  linkedSettings,
   options,
   resolveMf,
   resolveSolverConfig,
@@ -299,7 +298,7 @@ export const mf = defineModel<'ratings', typeof options, MfFacts>({
   consumesData: true,
   spreads: () => true,
   writes: estimateMfDiskBytes,
-  linkedSettings,
+  linkedSettings: [['maxIter', 'epochs']],
   train: resolveThenTrain(resolveMf, train),
   // Training evaluates the test ratings itself.
   test: false,

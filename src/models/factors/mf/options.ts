@@ -117,14 +117,6 @@ type Chosen = { readonly implicit: boolean; readonly solver: Solver } & Readonly
 
 export type MfRequest = TrainRequest<Ratings, Resolved<MfOptionValues, Chosen>, MfFacts>;
 
-export const linkedSettings = [
-  ['maxIter', 'epochs'],
-  ['solver', 'epochs', 'relativeLambda'],
-  ['lambda', 'relativeLambda'],
-  ['shrinkage', 'maxShrinkage'],
-  ['learningRate', 'maxHalvings'],
-];
-
 /**
  * Every rating updates its user and its item, so more ratings per row need shorter steps. The
  * rate depends on the mean number of ratings per user or per item, whichever is larger.
@@ -192,6 +184,7 @@ export function resolveMf(
   if (maxIter === undefined) resolver.applyRule('mf-steps', { epochs });
   if (lambda === undefined) resolver.applyRule('mf-penalty', { relativeLambda });
   else resolver.applyRule('mf-penalty', { lambda });
+  if (implicit) resolver.followUnits({ confidence: 1 / (data.mean || 1) });
   if (implicit) resolver.applyRule('mf-feedback', { confidence });
   if (solver !== 'sgd') return;
   const { learningRate, maxHalvings, maxShrinkage } = defaults;

@@ -155,6 +155,11 @@ async function resolveLambda(
   checkOptions(options);
   checkTargets(session.host.arena, data, options);
   if (from !== undefined && options.path > 0) session.warn(pathIgnoresWarmStart);
+  const [{ labelScale = 1 }, power] = [
+    data,
+    { poisson: 1, gamma: 2, tweedie: options.power }[String(options.loss)],
+  ];
+  resolver.followUnits(power ? { alpha: labelScale ** (2 - power) } : { delta: labelScale });
   const huber =
     options.loss === 'huber' &&
     resolver.applyRule('huber-delta', {

@@ -301,6 +301,7 @@ async function resolveLambda(
   resolver: Resolver<LambdaSettings>,
 ) {
   const { data, options } = request;
+  resolver.followUnits({ ridgeAlpha: data.weights?.unit ?? 1 });
   if (resolver.fixed.bestAlphaRatio !== undefined) return undefined;
   // Also in a warm start: with few rows the usual single λ is far worse than the one that folds choose.
   const values = applyDefaultFolds(options, data);
@@ -327,10 +328,16 @@ async function train(
   request: Request,
   shared: Solved | undefined,
 ): Promise<FitResult<RegressionFacts>> {
-  const { data } = request;
+  const [{ data }, { ridgeAlpha }] = [request, request.options];
+  // The class Ridge weighs its alpha against the sum of the errors, not their mean.
+  const ridge = ridgeAlpha !== undefined && { alpha: ridgeAlpha / sumGivenWeights(data) };
   const { values, chosen, at, options, ...solved } =
     shared ??
-    (await solve(session, request, await prepareSolver(session, request, request.options)));
+    (await solve(
+      session,
+      request,
+      await prepareSolver(session, request, { ...request.options, ...ridge }),
+    ));
   const { lambda, objective, gap, nonzeros } = chosen;
   const { intercept, converged, gapScale, stalled, nIter } = solved;
   const { rmse = 0 } = await evaluateRegression(session, { weights: at, intercept }, data);
@@ -476,13 +483,7 @@ async function trainElasticNet(
   request: ElasticNetRequest,
 ): Promise<FitResult<RegressionFacts>> {
   checkExposure(request.options);
-  // The class Ridge weighs its alpha against the sum of the errors, not their mean.
-  const ridgeAlpha = request.replayed?.options['ridgeAlpha']?.value;
-  const ridge = ridgeAlpha !== undefined && {
-    alpha: Number(ridgeAlpha) / sumGivenWeights(request.data),
-  };
-  if (request.options.loss === 'squared_error')
-    return trainSquaredLoss(session, { ...request, options: { ...request.options, ...ridge } });
+  if (request.options.loss === 'squared_error') return trainSquaredLoss(session, request);
   const { trainGeneralLoss } = await import('../general/train.ts');
   return trainGeneralLoss(session, request);
 }

@@ -87,6 +87,7 @@ type ElasticNetValues = OptionValues<typeof elasticNetOptions>;
 export type LambdaSettings = {
   readonly alphaRatio: number | undefined;
   readonly bestAlphaRatio?: number;
+  readonly ridgeAlpha?: number;
 };
 export type LassoValues = OptionValues<typeof lassoOptions> &
   LambdaSettings & { readonly l1Ratio?: number };

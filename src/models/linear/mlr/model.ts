@@ -159,6 +159,7 @@ type StepSettings = { readonly learningRate: number; readonly limitsDecay: boole
 /** The step follows the columns as the solver sees them. */
 async function resolveSteps(session: Session, { data }: Request, resolver: Resolver<StepSettings>) {
   const columns = await measureColumns(session, data);
+  resolver.followUnits({ learningRate: getDefaultRate(columns) });
   resolver.applyRule('sgd-step', {
     // Too large a rate of the user's should diverge visibly, not give poor weights.
     limitsDecay: !resolver.fixed.learningRate,
@@ -294,10 +295,7 @@ export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & Class
   defaultMaxIter: `batch ${batchPasses}, sgd ${sgdPasses}`,
   tol: dualityGapTolerance(defaultTol),
   options: mlrOptions,
-  linkedSettings: [
-    [...penaltyNames, 'centersIntercepts'],
-    ['learningRate', 'limitsDecay'],
-  ],
+  linkedSettings: [penaltyNames],
   unused: ({ solver }) => {
     if (solver === 'sgd') return { method: msg`with --solver sgd`, tol: msg`with --solver sgd` };
     const reason = msg`without --solver sgd`;

@@ -33,6 +33,7 @@ const findOtherOption = ({ lambda, lambdaRatio, path }: Partial<Options>) =>
 
 /** Gives C its default, unless the penalty is fixed under any name. */
 export function resolveC(resolver: Resolver<Pick<Options, 'C'>>, defaultC: number) {
+  resolver.followUnits({ C: defaultC });
   if (findOtherOption(resolver.fixed) === undefined)
     resolver.applyRule('default-c', { C: defaultC });
 }

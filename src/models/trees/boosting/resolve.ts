@@ -5,7 +5,7 @@ import { countEffectiveRows } from '../../core/prepare/sample-weights.ts';
 import type { Resolver } from '../../core/settings/resolver.ts';
 import { computeMoments, resampleLabels } from './labels.ts';
 import { countDefaultLeafRows, limitsHessians } from './leaf-rows.ts';
-import { getRowCurvature, skewedPower } from './loss.ts';
+import { getRowCurvature, skewedPower, type Loss } from './loss.ts';
 import {
   defaultMinLeaf,
   defaultPatience,
@@ -84,6 +84,7 @@ async function chooseLoss(
   session: Session,
   { data, binned, from }: BoostTable,
   options: Options,
+  isReplayed: boolean,
 ): Promise<Pick<BoostSettings, 'loss' | 'hessianUnit'>> {
   if (options.quantile !== undefined) return { loss: 'quantile' };
   // A log link would apply to the labels minus their offset.
@@ -95,11 +96,11 @@ async function chooseLoss(
   const isHeavy = from
     ? from.facts.link === 'exp' && !from.facts.loss
     : kurtosis > heavyTailKurtosis;
-  if (!isHeavy || hasNegative) return { loss: 'squared_error' };
+  if (!(isHeavy || isReplayed) || hasNegative) return { loss: 'squared_error' };
   return { loss: 'tweedie', hessianUnit: mean ** (2 - skewedPower) };
 }
 
-/** The loss, and the limits of the leaves, which are in the unit of its Hessians. */
+/** The loss, and the limits of the leaves, which are in the unit of its Hessians. Undefined if a replayed loss does not suit the labels. */
 async function resolveObjective(
   session: Session,
   table: BoostTable,
@@ -107,8 +108,11 @@ async function resolveObjective(
 ) {
   const { classes, weights } = table.data;
   const isOpen = options.task === 'regression' && options.loss === undefined;
-  const chosen =
-    isOpen && resolver.applyRule('boosting-loss', await chooseLoss(session, table, options));
+  const isReplayed = options.loss === 'tweedie' && resolver.fixed.hessianUnit !== undefined;
+  const own = (isOpen || isReplayed) && (await chooseLoss(session, table, options, isReplayed));
+  if (own && own.hessianUnit !== undefined) resolver.followUnits({ hessianUnit: own.hessianUnit });
+  else if (isReplayed && !resolver.isGiven('loss')) return undefined;
+  const chosen = own && resolver.applyRule('boosting-loss', own);
   const loss = await resolveLoss(session, table, { ...options, ...chosen });
   const row = getRowCurvature(loss);
   const { usual, ofMany, classes: many } = defaultMinLeaf;
@@ -117,6 +121,7 @@ async function resolveObjective(
     options.task === 'ranking' ? Math.min(1, countEffectiveRows(table.data) / smallRankingRows) : 1;
   const rows = ((1 - share) * usual + share * ofMany) * size * countDefaultLeafRows(options);
   const minChildWeight = rows * row * (weights?.unit ?? 1);
+  resolver.followUnits({ minChildWeight: row * (weights?.unit ?? 1), regLambda: row });
   const given = (['minChildWeight', 'regLambda'] as const).filter(resolver.isGiven);
   return {
     loss: loss.custom ? { ...loss, custom: { ...loss.custom, given } } : loss,
@@ -129,8 +134,8 @@ export async function resolveBoosting(
   session: Session,
   request: BoostRequest,
   resolver: BoostResolver,
-) {
-  const { data } = request;
+): Promise<{ readonly table: BoostTable; readonly loss: Loss; readonly objective?: number }> {
+  const [{ data }, mark] = [request, session.host.arena.mark()];
   const options = checkOptions(request.options, data);
   const { hasTrial, ...limits } = resolveRounds(request, options, resolver);
   // Trees of a single column cannot learn an interaction.
@@ -143,7 +148,13 @@ export async function resolveBoosting(
     }),
   };
   const table = await prepareBoosting(session, request, { ...options, ...limits, ...shape });
-  const { loss, ...leaves } = await resolveObjective(session, table, { options, resolver });
+  const objective = await resolveObjective(session, table, { options, resolver });
+  if (objective === undefined) {
+    session.host.arena.release(mark);
+    resolver.reopen();
+    return resolveBoosting(session, request, resolver);
+  }
+  const { loss, ...leaves } = objective;
   const usual = { ...options, ...limits, ...shape, ...leaves };
   const tuned = hasTrial
     ? await tuneTrees(session, request, { table, loss, options, usual })

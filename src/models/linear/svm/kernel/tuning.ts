@@ -11,6 +11,7 @@ import { computeScales } from '../../../core/parallel/moments.ts';
 import type { Scaling } from '../../../core/parallel/points.ts';
 import { multiplyFloats, requireResolvedRows } from '../../../core/prepare/range-factor.ts';
 import type { Resolver } from '../../../core/settings/resolver.ts';
+import { computeMeanAndStdDev } from '../../../core/parallel/moments.ts';
 import { getReplayed } from '../../../core/settings/settings.ts';
 import { runTrial } from '../../../core/settings/trial.ts';
 import { resampleSamples } from '../../../resample.ts';
@@ -78,7 +79,11 @@ export async function resolveKernel(session: Session, request: Request, tuner: T
   await requireResolvedRows(session, data, rangeFactor);
   const inRange = multiplyFloats(arena, scales, data.columns, rangeFactor);
   const scaling = { centres: means, scales: inRange, rangeFactor };
-  const fixedC = options.C ?? (options.lambda && invertPenalty(data, options.lambda));
+  const spread = options.standardize
+    ? 1
+    : (await computeMeanAndStdDev(session, data)).totalVariance;
+  tuner.resolver.followUnits({ C: getDefaultC(data), gamma: 1 / (spread || 1) });
+  const fixedC = tuner.resolver.fixed.C ?? (options.lambda && invertPenalty(data, options.lambda));
   if (options.gamma !== undefined && fixedC !== undefined) return scaling;
   const mark = arena.mark();
   const fixedGamma = await resolveGamma(session, request, scaling);
