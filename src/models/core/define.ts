@@ -201,7 +201,7 @@ export function defineModel<
   Kind extends Dataset['kind'],
   const O extends OptionTable,
   Facts extends AnyFacts = AnyFacts,
->(typed: ModelDefinition<Kind, O, DataOf<Kind>, NoInfer<Facts>>): Defined<DataOf<Kind>, O> {
+>(typed: ModelDefinition<Kind, O, NoInfer<Facts>>): Defined<DataOf<Kind>, O> {
   // Data and saved models are paired with their definition at run time, by `input` and by name.
   const definition = typed as unknown as Definition;
   const isSamples = typed.input === 'samples';

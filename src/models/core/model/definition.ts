@@ -1,7 +1,7 @@
 // What a model declares to `defineModel` (../define.ts). Its methods get typed options.
 import type { Message } from '../../../base/message.ts';
 import type { DataSize } from '../../../base/world.ts';
-import type { Dataset, Samples } from '../../../engine/dataset/dataset.ts';
+import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { StateRules } from '../../store/stored-rules.ts';
 import type {
   AnyFacts,
@@ -38,32 +38,8 @@ type StrictMethod<Method extends (...args: never) => unknown> = (
   ...args: Parameters<Method>
 ) => ReturnType<Method>;
 
-/** `Facts`: the facts of a saved model. `train` must return them, and all other methods receive them. */
-export type ModelDefinition<
-  Kind extends Dataset['kind'],
-  O extends OptionTable,
-  Data extends DataOf<Kind>,
-  Facts extends AnyFacts = AnyFacts,
-> = Omit<
-  Model<Data, Facts>,
-  | 'input'
-  | 'options'
-  | 'everyday'
-  | 'train'
-  | 'predict'
-  | 'evaluate'
-  | 'choosePartitions'
-  | 'countPartitions'
-  | 'findSingleHostOption'
-  | 'mustNotSpill'
-  | 'needs'
-  | 'writes'
-  | 'refuseWarmStart'
-  | 'unused'
-  | 'takesPairs'
-  | 'rules'
-  | 'weightRules'
-> & {
+/** The members that a definition has in place of those of `Model`, or beside them. */
+type OwnMembers<Kind, O extends OptionTable, Data extends Dataset, Facts extends AnyFacts> = {
   readonly input: Kind;
   readonly options: O;
   readonly everyday: readonly (keyof NoInfer<O> | 'maxIter')[];
@@ -107,7 +83,18 @@ export type ModelDefinition<
   readonly axes?: (from: TrainedModel<Facts>, options: OptionValues<O>) => Axes<Facts>;
 };
 
+/** `Facts`: the facts of a saved model. `train` must return them, and all other methods receive them. */
+export type ModelDefinition<
+  Kind extends Dataset['kind'],
+  O extends OptionTable,
+  Facts extends AnyFacts = AnyFacts,
+> = OwnMembers<Kind, O, DataOf<Kind>, Facts> &
+  Omit<
+    Model<DataOf<Kind>, Facts>,
+    keyof OwnMembers<Kind, O, never, never> | 'rules' | 'weightRules'
+  >;
+
 /** Any definition, as shared code sees it. Its types are erased; `input` says whether the data really is samples. */
-export type Definition = Omit<ModelDefinition<'samples', OptionTable, Samples>, 'train'> & {
+export type Definition = Omit<ModelDefinition<'samples', OptionTable>, 'train'> & {
   readonly train: Train<OptionValues<OptionTable>>;
 };
