@@ -14,7 +14,7 @@ import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { divideCounts } from '../../models/core/holdout/divide-counts.ts';
 import { createDivision } from '../../models/core/holdout/fold-model.ts';
-import type { LooseModel, Model, Session, TrainRequest } from '../../models/core/model.ts';
+import type { LooseModel, Model, Session } from '../../models/core/model.ts';
 import { formatOptionFlags, type ScalarOptions } from '../../models/core/options/options.ts';
 import { explainOrigin } from '../../models/core/prepare/origin.ts';
 import {
@@ -54,6 +54,7 @@ import {
 } from '../../models/splits/splitter.ts';
 import type { Split } from '../../models/splits/attributes.ts';
 import { describeWinner } from '../resolve/collect-settings.ts';
+import { createTrainingRequest } from '../prepare/resolve-context.ts';
 
 export type SearchContext = {
   readonly job: TrainJob & { readonly search: SearchSpec };
@@ -63,9 +64,11 @@ export type SearchContext = {
   readonly resumed: ResumeInfo | undefined;
   /** Reads all the data on this host alone. */
   load(job: TrainJob): Promise<LoadedTraining>;
-  createRequest(loaded: LoadedTraining): TrainRequest<never>;
   train(loaded: LoadedTraining): Promise<TrainDone>;
 };
+
+const createRequest = ({ data, validation, ...loaded }: LoadedTraining) =>
+  createTrainingRequest(loaded, { data, validation, test: undefined, from: undefined });
 
 /** The job with a candidate's values. --max-iter and --tol are fields of the job, unless the model has such options. */
 function applyCandidate(
@@ -149,7 +152,7 @@ type Search = TestSplits & {
 
 /** Only rank 0 gets the summaries. */
 async function searchLoaded(
-  { job: { search }, world, createRequest }: SearchContext,
+  { job: { search }, world }: SearchContext,
   loaded: LoadedTraining,
   { candidates, checkpoint, ...tests }: Search,
 ) {
@@ -209,7 +212,7 @@ async function searchLoaded(
 }
 
 /** The training with data that can be split. */
-async function divideLoaded({ resumed, createRequest }: SearchContext, loaded: LoadedTraining) {
+async function divideLoaded({ resumed }: SearchContext, loaded: LoadedTraining) {
   if (resumed?.upgrade.keepsCounts) return loaded;
   const { host, hooks, world, model } = loaded;
   const request = { ...createRequest(loaded), data: loaded.data };
@@ -219,7 +222,7 @@ async function divideLoaded({ resumed, createRequest }: SearchContext, loaded: L
 
 /** The splits of the evaluation. */
 async function reserveRows(
-  { resumed, createRequest }: SearchContext,
+  { resumed }: SearchContext,
   loaded: LoadedTraining,
 ): Promise<TestSplits> {
   const { host, hooks, world, job, model } = loaded;
@@ -232,7 +235,6 @@ async function reserveRows(
 
 /** Each split with its own winner. */
 function listChosenFolds(
-  { createRequest }: SearchContext,
   loaded: LoadedTraining,
   {
     splits,
@@ -304,7 +306,7 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
         ...loaded,
         allHooks: addToCommit(loaded.allHooks, { search: summary }),
         job: applyCandidate(loaded.job, model, summary.bestParams),
-        chosenFolds: listChosenFolds(context, divided, { ...tests, winners }),
+        chosenFolds: listChosenFolds(divided, { ...tests, winners }),
         sources: {
           ...loaded.sources,
           resolved: {

@@ -18,7 +18,6 @@ import {
   type LoadRequest,
   type PreparedJob,
 } from '../prepare/load.ts';
-import { createTrainingRequest } from '../prepare/resolve-context.ts';
 import { createReadHooks, readUnlessAlone } from '../read/first-read.ts';
 import { openJobFiles } from '../read/job-files.ts';
 import { choosePartitionCount } from '../read/partition-count.ts';
@@ -74,16 +73,8 @@ async function searchAndTrain(
     hooks,
     async load(job) {
       const read = await readTrainingData(host, model, { job, hooks, world });
-      return finishLoading(
-        host,
-        { ...request, hooks },
-        { ...prepared, job, world, resumed: undefined },
-        read,
-      );
-    },
-    createRequest: (loaded) => {
-      const { data, validation } = loaded;
-      return createTrainingRequest(loaded, { data, validation, test: undefined, from: undefined });
+      const alone = { ...prepared, job, world, resumed: undefined };
+      return finishLoading(host, { ...request, hooks }, alone, read);
     },
     train: (loaded) => runStages(loaded, request),
   });

@@ -82,20 +82,19 @@ async function prepareWarmStart(
   return createWarmStart(session, training, { model, axes });
 }
 
+type Training = {
+  readonly definition: Definition;
+  readonly request: TrainRequest<Samples>;
+  readonly warm: Awaited<ReturnType<typeof prepareWarmStart>>;
+};
+
 /** Adds the metadata of the columns and the shapes of the tensors to what `train` has fitted, and evaluates it. */
 async function finishTraining(
   session: Session,
   { run, facts: own, tensors: addresses, evaluate, ...results }: FitResult,
-  {
-    definition: { name, state, evaluate: evaluateRows, test: score = evaluateRows },
-    request: { data, test },
-    warm,
-  }: {
-    readonly definition: Definition;
-    readonly request: TrainRequest<Samples>;
-    readonly warm: Awaited<ReturnType<typeof prepareWarmStart>>;
-  },
+  { definition, request: { data, test }, warm }: Training,
 ): Promise<TrainOutcome> {
+  const { name, state, test: score = definition.evaluate } = definition;
   const shared = data.kind === 'samples' && {
     ...columnMetadata(data),
     ...(!warm && addSeenWeight({ data })),
@@ -111,11 +110,7 @@ async function finishTraining(
   } = evaluate ? await evaluate() : (results as FitMetrics);
   const trained = { ...unscored, facts: { ...unscored.facts, ...extraFacts } };
   const tested = score && test && (await score(session, trained, test));
-  const {
-    clocks,
-    stalenessHistogram,
-    plan: { policy, workers },
-  } = run;
+  const [{ clocks, stalenessHistogram }, { policy, workers }] = [run, run.plan];
   const report = { trained, metrics: { ...metrics, ...tested }, clocks, stalenessHistogram };
   const outcome = { ...noTolerance, ...results, ...evaluation, ...report, policy, workers };
   if (updateShare === undefined) return outcome;
@@ -177,12 +172,10 @@ function assembleModel(definition: Definition): Defined<Samples, OptionTable> {
       if (warm?.unchanged) return warm.unchanged;
       const request = { ...given, ...warm?.request };
       const typed = { ...request, options, scalesNonzeros: isScalingNonzeros(request) };
-      const fitResult =
-        request.data.targets === undefined || multiTarget
-          ? await definition.train(session, typed)
-          : await (
-              await import('./train/fit-each-target.ts')
-            ).fitEachTarget(session, typed, definition);
+      const isEach = request.data.targets !== undefined && !multiTarget;
+      const { fitEachTarget } = isEach ? await import('./train/fit-each-target.ts') : {};
+      const fitResult = await (fitEachTarget?.(session, typed, definition) ??
+        definition.train(session, typed));
       return finishTraining(session, fitResult, { definition, request, warm });
     },
   };

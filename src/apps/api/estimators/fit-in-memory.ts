@@ -42,16 +42,10 @@ export type Source<Read> = Pick<
 };
 
 /** The sources of a call's options, once its class, a replay and a warm start have added theirs. */
-function completeSources({
-  params,
-  model,
-  options,
-}: Pick<Source<never>, 'params' | 'model' | 'options'>): OptionSources {
+function completeSources<Read>({ params, model, options }: Source<Read>): OptionSources {
   const valued = Object.keys(omitUndefined(params));
-  const {
-    sources = addSources({}, [...valued, ...Object.keys(params.table ?? {})], 'implied'),
-    inherited = {},
-  } = params;
+  const names = [...valued, ...Object.keys(params.table ?? {})];
+  const { sources = addSources({}, names, 'implied'), inherited = {} } = params;
   const all: Record<string, OptionSources[string]> = { ...sources };
   // A class may derive `tol` from other options. It is then still a default, which asks for no more than float32 can give.
   if (params.sources?.['tol'] === 'implied') all['tol'] = 'class';

@@ -169,8 +169,8 @@ function shiftExplainer(explainer: Explainer, offset: number): Explainer {
 const hasNumericLabels = ({ labels, targets = [] }: Samples): boolean =>
   labels === 'number' || targets.some((target) => target.labels === 'number');
 
-function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
-  return async (session, request) => {
+export function withLabelScaling(model: Model<Samples>): Model<Samples> {
+  const train: Model<Samples>['train'] = async (session, request) => {
     if (!hasNumericLabels(request.data)) return model.train(session, request);
     const scalings = await fitScalings(session, request, model.whole === true);
     const scale = (rows: Samples) => applyScalings(session.host.arena, rows, scalings);
@@ -182,16 +182,15 @@ function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
     );
     return { ...outcome, trained: addMetadata(outcome.trained, scalings) };
   };
-}
-
-export function withLabelScaling<M extends Model<Samples>>(model: M): M {
   const explain: Model<Samples>['explain'] = async (session, trained, request) => {
     const explainer = await model.explain!(session, trained, request);
     const offset = getLabelOffset(trained.facts);
     return explainer && offset !== 0 ? shiftExplainer(explainer, offset) : explainer;
   };
-  const wrapped: Pick<Model<Samples>, 'train' | 'predict' | 'evaluate'> = {
-    train: wrapTraining(model),
+  return {
+    ...model,
+    ...(model.explain && { explain }),
+    train,
     predict: async (session, trained, data, options) =>
       shiftPredictions(await model.predict(session, trained, data, options), trained.facts),
     evaluate(session, trained, data) {
@@ -199,5 +198,4 @@ export function withLabelScaling<M extends Model<Samples>>(model: M): M {
       return model.evaluate(session, trained, applyScaling(session.host.arena, data, scaling));
     },
   };
-  return { ...model, ...wrapped, ...(model.explain && { explain }) };
 }
