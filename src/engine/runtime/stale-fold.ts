@@ -37,6 +37,8 @@ export function createStaleFold(actor: ActorContext) {
     control.setActivity(thread, 'folding');
     const records: DeltaRecord[] = [];
     for (const log of logs) for (const record of log.records(tables)) records.push(record);
+    // An empty section would still queue behind all others. A replay needs its ticket.
+    if (records.length === 0 && actor.replayLog === undefined) return;
     const accesses = records.map((record) => {
       const { list, first, count } = listRecordRows(record);
       return { table: tables[record.table]!, list, first, count };

@@ -60,7 +60,8 @@ function createCopier(actor: ProgramActorContext, bounds: BoundsChecker) {
       }
       return snapshots!.map(({ at }) => at);
     };
-    return lockStep || isLocked ? copy() : lock.sweep('read', copy);
+    const isEmpty = read.length === 0 && actor.replayLog === undefined;
+    return lockStep || isLocked || isEmpty ? copy() : lock.sweep('read', copy);
   };
 }
 

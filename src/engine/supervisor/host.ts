@@ -94,6 +94,8 @@ export type JobHost = Pick<
   readonly meters?: Meters | undefined;
   /** Undefined if the host has no workers for tasks. */
   getTaskPool(): TaskPool | undefined;
+  /** Opens another host with a copy of the memory, at the same addresses. The caller leaves it `threads` of its own, and closes it. */
+  readonly fork?: ((threads: number) => JobHost) | undefined;
 } & Partial<
     Pick<
       Host,
@@ -168,8 +170,8 @@ export class Host {
   }
 
   /** Spawns the first workers early, so that their start overlaps with slow work such as reading. */
-  wake(): void {
-    this.#getWorkers(limits.earlyWorkers);
+  wake(count: number = limits.earlyWorkers): void {
+    this.#getWorkers(count);
   }
 
   /** The first `count` workers, or all. A thread takes time and memory, so it is spawned only when it has work. */

@@ -53,8 +53,11 @@ async function createPool(
   // In another program's bundle, only the workers can read.
   const usesWorkers = host.threads >= threads || !hasPackageFile('./loader-actor.cjs');
   const helpers = usesWorkers ? host.getTaskPool() : undefined;
-  if (helpers !== undefined && helpers.threads <= capacity)
+  if (helpers !== undefined && helpers.threads <= capacity) {
+    // They start while the first one probes the files.
+    if (paths !== undefined && chunks < Infinity) host.wake(threads);
     return createWorkerLoaderPool(helpers, arena);
+  }
   // Imported lazily, so that small jobs do not pay for loading piscina.
   const { createLoaderPool } = await import('#node-lazy/data/loader-pool');
   const meters = host.meters?.loaders();
