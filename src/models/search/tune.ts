@@ -3,6 +3,7 @@
 import { SystemError } from '../../base/errors.ts';
 import type { Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
+import { getMemoryLimit } from '../../base/resource-limits.ts';
 import type { Metrics } from '../core/options/options.ts';
 import { pickBestEntry } from '../metrics/compare.ts';
 import { chooseSearchMetric, foldDependentMetrics } from './metric.ts';
@@ -71,8 +72,10 @@ export function reportDivergence(error: unknown): string {
  * How a host divides its threads. Each trial gets one thread and its own copy of the data, which keeps all cores busy
  * and results reproducible. Large data allows fewer copies; its trials then share the threads.
  */
-export function planLanes(threads: number, trials: number, dataBytes: number) {
-  const copies = Math.max(1, Math.floor(limits.searchCopyBytes / dataBytes));
+export function planLanes(threads: number, trials: number, dataBytes: number, memory = Infinity) {
+  // A trial needs a few times its copy.
+  const copyBytes = Math.min(limits.searchCopyBytes, memory / 8, getMemoryLimit() / 8);
+  const copies = Math.max(1, Math.floor(copyBytes / dataBytes));
   const lanesMax = Math.min(threads, copies, limits.searchLanesMax);
   const threadsPerLane = copies < limits.searchLanesMax ? Math.floor(threads / lanesMax) : 1;
   return { lanes: Math.min(lanesMax, trials), threadsPerLane };

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { countJobThreads } from '../../../src/apps/api/estimators/estimator.ts';
 import { createHostPool, type HostPool } from '../../../src/apps/api/hosts/shared-hosts.ts';
 import { SystemError } from '../../../src/base/errors.ts';
 import { usableCores } from '../../../src/base/cores.ts';
@@ -157,15 +158,10 @@ test('hosts: only jobs that need the memory of a host keep it alive', async () =
   await hosts.close();
 });
 
-test('hosts: a memory limit lowers the number of threads', async () => {
-  await sharing(64, async (hosts) => {
-    const count = (threads: number, memory?: number) =>
-      useHost(hosts, { ...hostSpec, threads, memory }, never, (host) =>
-        Promise.resolve(host.threads),
-      );
-    const counts = [count(64), count(64, 2 ** 28), count(3, 2 ** 28), count(64, 1), count(1, 1)];
-    assert.equal(await Promise.all(counts), [64, 4, 3, 2, 1]);
-  });
+test('a memory limit lowers the number of threads', () => {
+  const count = (threads: number, memory?: number) => countJobThreads({ threads, memory });
+  const counts = [count(64), count(64, 2 ** 28), count(3, 2 ** 28), count(64, 1), count(1, 1)];
+  assert.equal(counts, [64, 4, 3, 2, 1]);
 });
 
 /** A small file of the kind that a model reads. */

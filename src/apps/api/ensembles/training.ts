@@ -15,6 +15,8 @@ import { findLoadSpec } from '../estimators/estimator-class.ts';
 import { estimatorInfos, setInAllParts, findNamedPositive } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { findFitted, type Fitted } from '../fitted/fitted.ts';
+import { mapSideBySide } from '../hosts/thread-budget.ts';
+import { divideFolds, divideMembers } from '../selection/plan-lanes.ts';
 import { isMissing, type ClassLabel } from '../inputs/labels.ts';
 import { checkRowCount, type MetadataOptions } from '../inputs/row-values.ts';
 import { countRows, readValues, type Data, type Target } from '../inputs/selection.ts';
@@ -54,16 +56,13 @@ export type SharedParams = Pick<FitOptions, 'threads' | 'signal' | 'table'> &
 export const ensembleEstimators = new WeakSet<object>();
 
 /** The estimator with the options that its ensemble gives to all members. */
-export function configurePart(
-  part: Part,
-  { threads, signal, table, positive }: SharedParams,
-): Part {
+export function configurePart(part: Part, { threads, table, positive }: SharedParams): Part {
   const { params = {} }: { readonly params?: FitOptions & { readonly estimator?: Part } } = part;
   const { positiveOption } = estimatorInfos.get(part) ?? {};
   const takesTable = findLoadSpec(part.constructor) ?? ensembleEstimators.has(part);
   const isOpen = positive !== undefined && findNamedPositive(part) === undefined;
   const changes = {
-    ...setInAllParts(part, { threads, signal }),
+    ...setInAllParts(part, { threads }),
     ...(isOpen && positiveOption && { [positiveOption]: positive }),
     ...(table && takesTable && { table: { ...params.table, ...table } }),
     ...(table &&
@@ -76,7 +75,7 @@ export function configurePart(
 /** Fits an estimator. Of a search, the result is its best model. */
 export async function fitPart(part: Part, rows: FoldPart, signal?: AbortSignal): Promise<object> {
   throwIfAborted(signal);
-  return unwrapSearch(isFrozen(part) ? part : await fitOnPart<object>(part, rows));
+  return unwrapSearch(isFrozen(part) ? part : await fitOnPart<object>(part, rows, signal));
 }
 
 /** A member with its model of all rows. `estimator` has the ensemble's options. */
@@ -134,21 +133,23 @@ export async function trainMembers(
   const own = estimatorInfos.get(fit.estimator)!.metadata;
   const routing = routeMetadata(X, own, { sources: [fit.call], dayFirst: params.table?.dayFirst });
   const rows = await runCooperatively(routing, params.signal);
-  const members: TrainedMember[] = [];
-  for (const [name, part] of parts) {
-    if (params.cv === 'prefit' && !isFrozen(part))
-      throw configError(`with cv: 'prefit', ${name} must be a fitted model`, 'an estimator');
-    checkTask(name, findLoadSpec(part.constructor)?.classifies, task);
-    const estimator = isFrozen(part) ? part : configurePart(part, params);
-    const model = await fitPart(
-      estimator,
-      { X: rows.features, y, metadata: rows.given },
-      params.signal,
-    );
-    const stored = describeMember(model, name);
-    checkTask(name, listLabels(model).length > 0, task);
-    members.push({ name, estimator, model, stored });
-  }
+  const fitted = parts.flatMap(([, part]) => (isFrozen(part) ? [] : [part]));
+  const division = divideMembers(fitted, rows.features, params);
+  const members = await mapSideBySide(
+    parts.length,
+    division,
+    async (m, signal): Promise<TrainedMember> => {
+      const [name, part] = parts[m]!;
+      if (params.cv === 'prefit' && !isFrozen(part))
+        throw configError(`with cv: 'prefit', ${name} must be a fitted model`, 'an estimator');
+      checkTask(name, findLoadSpec(part.constructor)?.classifies, task);
+      const estimator = isFrozen(part) ? part : configurePart(part, params);
+      const model = await fitPart(estimator, { X: rows.features, y, metadata: rows.given }, signal);
+      const stored = describeMember(model, name);
+      checkTask(name, listLabels(model).length > 0, task);
+      return { name, estimator, model, stored };
+    },
+  );
   return { ...fit, ...rows, ...listClasses(members), members };
 }
 
@@ -290,7 +291,7 @@ function checkClassesKnown(splits: readonly Split[], targets: Float64Array): voi
 }
 
 /**
- * Fits the members to each fold in turn. A fold with one class to train on is skipped. If no other fold holds out the
+ * Fits the members to each fold. A fold with one class to train on is skipped. If no other fold holds out the
  * classes that it lacks, the models of all rows stand in for it.
  */
 export async function* iterateFolds(
@@ -315,12 +316,22 @@ export async function* iterateFolds(
   const needsAllFolds = new Set(heldOut).size < 2;
   if (typeof params.cv === 'object' && classes.length > 2) checkClassesKnown(folds.splits, targets);
   const isPrivate = members.every((one) => estimatorInfos.get(one.estimator)?.prefixes[0] === '');
-  for (const [fold, { holdout, counts }] of folds.splits.entries()) {
-    if (!isTrainable[fold] && !needsAllFolds) continue;
-    const { train, test } = await runCooperatively(folds.select(fold, isPrivate), signal);
-    const models = isTrainable[fold] ? [] : fullModels;
-    for (const member of isTrainable[fold] ? members : [])
-      models.push(await fitPart(replaySettings(member, storesModels), train, signal));
-    yield { models, ...test, rows: holdout, counts: counts?.holdout };
+  const parts = members.map((member) => replaySettings(member, storesModels));
+  const fitted = parts.filter((part) => !isFrozen(part));
+  const fitFold = async (fold: number, own: AbortSignal | undefined): Promise<HeldOutFold> => {
+    const { holdout, counts } = folds.splits[fold]!;
+    const { train, test } = await runCooperatively(folds.select(fold, isPrivate), own);
+    const division = divideMembers(fitted, X, { ...params, signal: own });
+    const models = isTrainable[fold]
+      ? await mapSideBySide(parts.length, division, (m, share) => fitPart(parts[m]!, train, share))
+      : fullModels;
+    return { models, ...test, rows: holdout, counts: counts?.holdout };
+  };
+  const used = [...folds.splits.keys()].filter((fold) => isTrainable[fold] || needsAllFolds);
+  const division = divideFolds(fitted, X, used.length, params);
+  // The models of a batch stay in memory until it is complete.
+  while (used.length > 0) {
+    const batch = used.splice(0, division.lanes === 1 ? 1 : 4 * division.lanes);
+    yield* await mapSideBySide(batch.length, division, (i, own) => fitFold(batch[i]!, own));
   }
 }

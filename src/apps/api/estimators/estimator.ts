@@ -16,9 +16,10 @@ import {
 import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import type { Session } from '../../../models/core/model.ts';
 import type { Consistency } from '../../../engine/parameter-server/freshness.ts';
-import { defaultThreads } from '../../../base/threads.ts';
+import { defaultThreads, limitThreadsByMemory } from '../../../base/threads.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
 import { callOption, guardCallbacks } from '../hosts/callbacks.ts';
+import { findThreadShare } from '../hosts/thread-budget.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { checkpointKeys, type CheckpointOptions } from '../options/checkpoint.ts';
 import { formatForLibrary } from '../options/option-names.ts';
@@ -122,6 +123,12 @@ export const listWarnings = (session: Session): readonly string[] => [
 
 type HostOptions = FitOptions & { readonly isCustomProgram?: boolean; readonly isInline?: boolean };
 
+/** The threads of a job's host. @throws ERR_CONFIG for an invalid number */
+export function countJobThreads({ isInline, threads, memory, signal }: HostOptions): number {
+  const own = limitThreadsByMemory(threads ?? (isInline ? 1 : defaultThreads()), memory);
+  return Math.min(own, findThreadShare(signal)?.threads ?? own);
+}
+
 /** Queues a job for the program's threads, and returns its session: no promise if the job starts at once. */
 export function takeSession(
   exits: ExitStack,
@@ -129,11 +136,12 @@ export function takeSession(
   options: HostOptions,
 ): Session | Promise<Session> {
   const { consistency, isCustomProgram = false, isInline = false } = options;
-  const { threads = isInline ? 1 : defaultThreads() } = options;
   const hostRequest = {
     job,
-    threads,
-    memory: options.memory,
+    threads: countJobThreads(options),
+    share: findThreadShare(options.signal),
+    // The progress of several forks would be mixed.
+    canFork: options.onProgress === undefined,
     reproducible: consistency === 'bsp',
     isCustomProgram,
     isInline,

@@ -1,5 +1,6 @@
 // A queue for the processor cores: jobs start in order of arrival, as long as there are free cores for their
 // threads. A job with more threads than there are cores runs alone.
+import { onAbort } from '../../../base/abort.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { isPromise } from '../../../base/built-ins.ts';
 
@@ -7,7 +8,7 @@ import { isPromise } from '../../../base/built-ins.ts';
 export const whenReady = <T, U>(value: T | Promise<T>, next: (value: T) => U | Promise<U>) =>
   isPromise(value) ? value.then(next) : next(value);
 
-type CoreQueue = {
+export type CoreQueue = {
   /**
    * Resolves when the job may start. Returns undefined if it may start at once.
    * @throws ERR_ABORTED if `signal` fires while the job waits
@@ -47,17 +48,17 @@ export function createCoreQueue(cores: number): CoreQueue {
         const waiter = {
           threads,
           start() {
-            signal.removeEventListener('abort', onAbort);
+            stopListening();
             resolve();
           },
         };
-        const onAbort = () => {
+        waiting.push(waiter);
+        const stopListening = onAbort(signal, () => {
           waiting.splice(waiting.indexOf(waiter), 1);
           reject(aborted());
           startNext();
-        };
-        waiting.push(waiter);
-        signal.addEventListener('abort', onAbort, { once: true });
+          stopListening();
+        });
       });
     },
     end(threads) {

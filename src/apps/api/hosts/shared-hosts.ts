@@ -5,19 +5,24 @@ import { attempt } from '../../../base/attempt.ts';
 import { limits } from '../../../base/limits.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { usableCores } from '../../../base/cores.ts';
-import { limitThreadsByMemory } from '../../../base/threads.ts';
+import { checkThreads } from '../../../base/threads.ts';
+import { copyArenaRange, viewArenaRange } from '../../../engine/memory/arena.ts';
 import { chooseVariant } from '../../../engine/memory/kernels.ts';
 import { Host, type JobHost } from '../../../engine/supervisor/host.ts';
 import type { ExitStack } from '../../../base/exit-stack.ts';
+import { borrowHost } from './borrow-host.ts';
 import { createCoreQueue, whenReady } from './core-queue.ts';
 import { createInlinePool } from './inline-pool.ts';
+import type { ThreadShare } from './thread-budget.ts';
 
 type HostRequest = {
   /** Selects the queue. Predictions have their own, so that they do not wait for fits, which may take hours. */
   readonly job: 'fit' | 'predict';
   readonly threads: number;
-  /** The job's memory limit in bytes. It may lower the number of threads. */
-  readonly memory?: number | undefined;
+  /** Present if the job is a part of a call that runs several. */
+  readonly share?: ThreadShare | undefined;
+  /** Gives the host `fork`. */
+  readonly canFork?: boolean;
   /** Gives bit-identical results on every machine. */
   readonly reproducible: boolean;
   /** Runs a user's program, whose modules must not stay loaded for the next job. */
@@ -38,27 +43,6 @@ export type HostPool = {
   /** Ends all threads when all pending jobs have finished. Later jobs start new ones. */
   close(): Promise<void>;
 };
-
-/** Wraps a host for one job. `close` does nothing, so that later jobs can reuse the host. */
-function borrowHost(host: Host): JobHost {
-  const { arena, kernels, module, threads, loaders, world, variant } = host;
-  return {
-    arena,
-    kernels,
-    module,
-    threads,
-    loaders,
-    world,
-    variant,
-    wake: () => host.wake(),
-    run: (program, request, hooks) => host.run(program, request, hooks),
-    announceWork: (runNs) => host.announceWork(runNs),
-    getTaskPool: () => host.getTaskPool(),
-    linkStatistics: () => host.linkStatistics(),
-    report: (...args) => host.report(...args),
-    close: () => Promise.resolve(),
-  };
-}
 
 /** `bytes`: the most memory that a job has used on a host. `untilMs`: when the host ends, unless a job needs that memory. */
 type Lease = { readonly bytes: number; readonly untilMs: number };
@@ -136,9 +120,24 @@ export function createHostPool({
     }
   };
 
+  const lend = (request: HostRequest) => {
+    const host = acquire(request);
+    const { borrowed, revoke } = borrowHost(host, request.share?.cores);
+    const fork = (threads: number): JobHost => {
+      const other = lend({ ...request, threads, canFork: false });
+      copyArenaRange(viewArenaRange(host.arena, host.arena.layout.arenaAt), other.host.arena);
+      return { ...other.host, close: other.giveBack };
+    };
+    const giveBack = () => {
+      revoke();
+      return release(host, request);
+    };
+    return { host: request.canFork ? { ...borrowed, fork } : borrowed, giveBack };
+  };
+
   return {
     take(exits, request, signal) {
-      const threads = limitThreadsByMemory(request.threads, request.memory);
+      const threads = Math.min(checkThreads(request.threads), request.share?.reserved ?? Infinity);
       if (request.isInline) return inline.take(exits, chooseVariant(request), signal);
       const queue = queues[request.job];
       const ready = whenReady(queue.take(threads, signal), () => {
@@ -146,9 +145,9 @@ export function createHostPool({
         return findPackageFiles();
       });
       return whenReady(ready, () => {
-        const host = acquire({ ...request, threads });
-        exits.defer(() => release(host, request));
-        return borrowHost(host);
+        const { host, giveBack } = lend(request);
+        exits.defer(giveBack);
+        return host;
       });
     },
     async close() {

@@ -4,7 +4,7 @@ import { limits } from '../../../base/limits.ts';
 import type { Preprocessing } from '../../../data/preprocessing.ts';
 import { copyArenaRange, viewArenaRange, type ArenaRange } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../../models/core/model.ts';
-import { takeSession } from '../estimators/estimator.ts';
+import { countJobThreads, takeSession } from '../estimators/estimator.ts';
 import {
   loadInput,
   openInput,
@@ -64,7 +64,7 @@ const preprocessingFields: Readonly<Record<keyof Preprocessing<'samples'>, true>
 
 /** Everything that decides the bytes and addresses of loaded rows. The addresses depend on the number of threads. */
 function createKey(
-  threads: number | undefined,
+  threads: number,
   { y, values = {} }: InputData,
   { like, ...options }: InputOptions,
 ) {
@@ -100,7 +100,7 @@ export const openCachedInput: typeof openInput = async (exits, call, input, inpu
   // Snapshots fit only the memory layout of a host with threads.
   const threaded = { ...call.options, isInline: false };
   call = { ...call, options: threaded };
-  const key = createKey(call.options.threads, input, inputOptions);
+  const key = createKey(countJobThreads(threaded), input, inputOptions);
   const { offsets, ...others } = input.values ?? {};
   const lists = [offsets?.values, ...Object.values(others)].filter((list) => list !== undefined);
   const known = cache.snapshots.get(key);

@@ -1,4 +1,5 @@
 // The option `signal`, which every asynchronous call takes.
+import { inheritThreadShare } from '../hosts/thread-budget.ts';
 import { isList } from '../../../data/cells/values.ts';
 import {
   dropLabels,
@@ -91,6 +92,8 @@ export function splitSignal<Args extends readonly unknown[]>(
   const { signal, ...others } = last as AbortOptions;
   requireSignal(signal);
   const combined =
-    own && signal && own !== signal ? AbortSignal.any([own, signal]) : (signal ?? own);
+    own && signal && own !== signal
+      ? inheritThreadShare(AbortSignal.any([own, signal]), signal)
+      : (signal ?? own);
   return [args.with(-1, copyOptions(last, others)) as never, combined];
 }

@@ -14,6 +14,8 @@ import {
   type FittedBy,
   type FittedFold,
 } from './folds.ts';
+import { mapSideBySide } from '../hosts/thread-budget.ts';
+import { divideFolds } from './plan-lanes.ts';
 import { indexLabels, type ClassLabel, type LabelList } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import { rejectUnknownOptions, resolveOptions } from '../options/resolve-options.ts';
@@ -64,7 +66,7 @@ export type CrossValPredictOptions<Method = 'predict'> = FoldOptions & {
   readonly method?: Method;
 };
 
-/** Fits a model to each fold in turn, and passes it to `use` with the fold's test rows. */
+/** Fits a model to each fold, and passes it to `use` with the fold's test rows. */
 async function fitFolds<Fitted extends Evaluated, T>(
   {
     model: given,
@@ -78,7 +80,7 @@ async function fitFolds<Fitted extends Evaluated, T>(
     readonly keepsRows?: boolean;
   },
   options: FoldOptions & { readonly scoring?: unknown },
-  use: (fold: FittedFold<Fitted>) => Promise<T>,
+  use: (fold: FittedFold<Fitted>, index: number, signal: AbortSignal | undefined) => Promise<T>,
 ) {
   const { signal } = options;
   const model = snapshotEstimator(given as Estimator<object, Fitted>);
@@ -87,17 +89,27 @@ async function fitFolds<Fitted extends Evaluated, T>(
     readInSlices(rows, createFolds(model, { X: rows, y: labels, keepsRows }, rules), signal),
   );
   const threads = toThreadCount(options.nJobs);
-  const settings = { ...setInAllParts(model, { signal, threads }), ...folds.settings };
+  const settings = { ...setInAllParts(model, { threads }), ...folds.settings };
   const estimator = Object.keys(settings).length > 0 ? model.clone(settings) : model;
+  const scores = listScores(options.scoring as Scoring);
+  const hasScorer = scores.some(({ metric }) => typeof metric === 'function');
   // A user's estimator, pipeline step or scorer gets lists of rows.
-  const isPrivate =
-    estimatorInfos.get(model)?.prefixes[0] === '' &&
-    listScores(options.scoring as Scoring).every(({ metric }) => typeof metric !== 'function');
-  const results: T[] = [];
-  for (const fold of folds.splits.keys()) {
-    const parts = await runCooperatively(folds.select(fold, isPrivate), signal);
-    results.push(await use(await folds.fit(estimator, fold, parts)));
-  }
+  const isPrivate = estimatorInfos.get(model)?.prefixes[0] === '' && !hasScorer;
+  const division = divideFolds([model], folds.rows.X, folds.splits.length, { threads, signal });
+  let previous: Promise<unknown> = Promise.resolve();
+  const results = await mapSideBySide(folds.splits.length, division, (fold, own) => {
+    const fit = async () => {
+      const parts = await runCooperatively(folds.select(fold, isPrivate), own);
+      return folds.fit(estimator, fold, { ...parts, signal: own });
+    };
+    // A user's scorer is called for one fold at a time, in their order.
+    const ready = Promise.allSettled([fit(), hasScorer && previous]);
+    return (previous = ready.then(([fitted, before]) => {
+      if (fitted.status === 'rejected') throw fitted.reason;
+      if (before.status === 'rejected') throw before.reason;
+      return use(fitted.value, fold, own);
+    })) as Promise<T>;
+  });
   return { folds, results };
 }
 
@@ -153,9 +165,9 @@ export async function crossValidate<
   const { folds, results } = await mapFolds(
     { model, X, y },
     resolved,
-    (fold: FittedFold<Fitted>) => {
-      if (resolved.returnEstimator) models.push(fold.fitted);
-      return scoreFold(fold, resolved);
+    (fold: FittedFold<Fitted>, index, signal) => {
+      if (resolved.returnEstimator) models[index] = fold.fitted;
+      return scoreFold(fold, { ...resolved, signal });
     },
   );
   const list = tabulateFolds(results, resolved.scoring);
@@ -192,8 +204,8 @@ export async function crossValScore<
   rejectUnknownOptions('crossValScore', options, { ...foldKeys, scoring: true });
   resolveScoring(options.scoring);
   const { scoring } = options as CrossValScoreOptions<Evaluated, unknown>;
-  const { results } = await mapFolds({ model, X, y }, options, (fold) =>
-    scoreFold(fold, { scoring, signal: options.signal }),
+  const { results } = await mapFolds({ model, X, y }, options, (fold, _, signal) =>
+    scoreFold(fold, { scoring, signal }),
   );
   return tabulateFolds(results, scoring).testScore;
 }
@@ -227,8 +239,8 @@ export async function crossValPredict<
   const { folds, results } = await mapFolds(
     { model, X, y, keepsRows: true },
     resolved,
-    async ({ fitted, test }) => ({
-      rows: await callMethod(fitted, method, { ...test, signal: resolved.signal }),
+    async ({ fitted, test }, _, signal) => ({
+      rows: await callMethod(fitted, method, { ...test, signal }),
       classes: (fitted as { readonly classes?: readonly ClassLabel[] }).classes ?? [],
     }),
   );

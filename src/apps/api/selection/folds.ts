@@ -78,7 +78,7 @@ export type FoldOptions = SplitRules &
     readonly cv?: number | FoldSource;
     /** Prints a line to standard error after each fit. Default: false. */
     readonly verbose?: boolean | number;
-    /** Number of threads; -1: one per core. Default: the estimator's. */
+    /** Number of threads that the folds share; -1: one per core. Default: the estimator's. */
     readonly nJobs?: number;
   };
 
@@ -237,8 +237,11 @@ export function* selectPart({ X, y, metadata }: FoldPart, rows: Int32Array, isPr
   return { ...part, metadata: yield* takeMetadata(metadata, rows) };
 }
 
-export const fitOnPart = <Fitted>(estimator: object, { X, y, metadata }: FoldPart) =>
-  callWithMetadata<Fitted>([estimator, 'fit'], [X, y], metadata);
+export const fitOnPart = <Fitted>(
+  estimator: object,
+  { X, y, metadata }: FoldPart,
+  signal?: AbortSignal,
+) => callWithMetadata<Fitted>([estimator, 'fit'], [X, y], { ...metadata, signal });
 
 /** A model of the training rows of a fold. `positive`: the positive class that the estimator's options name, or else that of all rows. */
 export type FittedFold<Fitted> = {
@@ -297,12 +300,16 @@ export function* createFolds(
     async fit<Fitted>(
       model: { fit(...data: never): Promise<Fitted> },
       fold: number,
-      { train, test }: Readonly<Record<'train' | 'test', FoldPart>>,
+      {
+        train,
+        test,
+        signal,
+      }: Readonly<Record<'train' | 'test', FoldPart>> & Pick<FitOptions, 'signal'>,
     ): Promise<FittedFold<Fitted>> {
       throwIfAborted(options.signal, 'the cross-validation was aborted');
       const startMs = performance.now();
       let scored: RowMetadata = all;
-      const fitted = await fitOnPart<Fitted>(model, train).catch((error: unknown) => {
+      const fitted = await fitOnPart<Fitted>(model, train, signal).catch((error: unknown) => {
         const isRefusal = error instanceof SystemError && /DATA|CONFIG/.test(error.code);
         const constant =
           isRefusal && classLabels && fitSingleClass(X, y!, classLabels, splits[fold]!);

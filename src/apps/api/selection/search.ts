@@ -4,7 +4,6 @@ import { isSet } from '../../../base/built-ins.ts';
 import { withCallerStack } from '../caller-stack.ts';
 import { parseBudget } from '../../../base/seconds.ts';
 import { callOption } from '../hosts/callbacks.ts';
-import { checkThreads, defaultThreads } from '../../../base/threads.ts';
 import {
   listUnionCandidates,
   resolveSpace,
@@ -12,19 +11,14 @@ import {
   type SearchRange,
   type Space,
 } from '../../../models/search/space.ts';
-import {
-  planLanes,
-  reportDivergence,
-  tune,
-  type CandidateResult,
-} from '../../../models/search/tune.ts';
+import { reportDivergence, tune, type CandidateResult } from '../../../models/search/tune.ts';
 import { estimatorInfos, setInAllParts, snapshotEstimator } from '../estimators/estimator-info.ts';
 import { createInputCache } from '../inputs/input-cache.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import type { AnyRow, ColumnOf, Table } from '../inputs/rows.ts';
 import { readInSlices, withCapturedRows } from '../inputs/row-list.ts';
-import { countRows, type Data, type Target } from '../inputs/selection.ts';
+import type { Data, Target } from '../inputs/selection.ts';
 import {
   createFolds,
   foldKeys,
@@ -35,6 +29,7 @@ import {
   type FoldPart,
 } from './folds.ts';
 import { configError } from '../../../base/errors.ts';
+import { planFits } from './plan-lanes.ts';
 import { tabulateCandidates } from './scoring-columns.ts';
 import {
   describeNaNScore,
@@ -97,28 +92,12 @@ export type SearchOptions<Fitted = never, Row = never> = GridOptions<Fitted, Row
 type Tunable = Estimator<object, Evaluated>;
 type AnyOptions = SearchOptions<Evaluated, unknown>;
 
-/** A rough size of the rows in a host's memory. */
-function estimateBytes(X: Data): number {
-  if ('rowStart' in X) return 8 * X.index.length;
-  if ('shape' in X) return 4 * X.shape[0] * X.shape[1];
-  const [first = []] = X as readonly (object | string)[];
-  return 4 * countRows(X) * (typeof first === 'string' ? first : Object.keys(first)).length;
-}
-
-/** How many trials run at once, and the options that give a trial its threads. A user's estimator runs alone. */
+/** How many trials run at once, and the options that give a trial its threads. */
 function planTrials(model: Tunable, X: Data, trials: number, options: AnyOptions) {
-  const { prefixes = [] } = estimatorInfos.get(model) ?? {};
-  const params = model.params as Readonly<Record<string, number | undefined>>;
-  const [own] = prefixes.flatMap(
-    (prefix) => params[`${prefix}threads`] ?? toThreadCount(params[`${prefix}nJobs`]) ?? [],
-  );
-  const threads = checkThreads(
-    options.threads ?? toThreadCount(options.nJobs) ?? own ?? defaultThreads(),
-  );
-  const { lanes, threadsPerLane } = planLanes(threads, trials, estimateBytes(X));
-  const { signal } = options;
+  const { signal, threads = toThreadCount(options.nJobs) } = options;
+  const { lanes, threadsPerLane } = planFits([model], X, trials, { threads, signal });
   return {
-    lanes: prefixes.length === 0 ? 1 : lanes,
+    lanes,
     settings: setInAllParts(model, { threads: threadsPerLane, signal }),
     refitSettings: setInAllParts(model, { signal }),
   };

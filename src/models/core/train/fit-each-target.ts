@@ -1,9 +1,11 @@
-// Learns several targets with a model that predicts one: trains a model for each target, one after the other.
+// Learns several targets with a model that predicts one: trains a model for each target.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
 import { averageMetrics } from '../../metrics/compare.ts';
 import { selectTargetSettings } from '../settings/settings.ts';
-import { keepOnly } from './keep-tensors.ts';
+import { mapOnForks } from './forks.ts';
+import { takeTensors } from './keep-tensors.ts';
 import { columnMetadata } from '../define.ts';
 import { listFittedTensors, type FitResult } from './fit-result.ts';
 import type { Session, Tensor } from '../model.ts';
@@ -18,34 +20,56 @@ type TargetResult = Pick<FitResult, 'run' | 'nIter' | 'converged' | 'settings'> 
   readonly metrics: Metrics;
 };
 
+type Request = Parameters<Definition['train']>[1];
+
+/** Leaves the session's memory as it was. `place` puts the model into an arena. */
+async function fitTarget(
+  session: Session,
+  request: Request,
+  definition: Definition,
+  index: number,
+) {
+  const [{ arena }, { name: model, state, train }] = [session.host, definition];
+  const [mark, target] = [arena.mark(), request.data.targets![index]!];
+  const targetData = withTarget(request.data, target);
+  const replayed = selectTargetSettings(request.replayed, target.name);
+  const fitResult = await train(session, {
+    ...request,
+    data: targetData,
+    test: undefined,
+    replayed,
+  });
+  if ('quantiles' in fitResult.facts)
+    throwConfigError('several quantiles need a single target: fit a model for each target');
+  const {
+    facts: extraFacts,
+    objective,
+    metrics = {},
+  } = fitResult.evaluate ? await fitResult.evaluate() : fitResult;
+  const facts = { ...columnMetadata(targetData), ...fitResult.facts, ...extraFacts };
+  const cost = { workers: fitResult.run.plan.workers, bytes: arena.mark() - arena.layout.arenaAt };
+  const putTensors = takeTensors(arena, mark, listFittedTensors(state, facts, fitResult.tensors));
+  const place = (into: Arena): TargetResult => {
+    const trained = { model, facts, tensors: putTensors(into) };
+    return { ...fitResult, model: { name: target.name, trained }, objective, metrics };
+  };
+  return { ...cost, place };
+}
+
 /** Trains one model per target. */
 export async function fitEachTarget(
   session: Session,
-  request: Parameters<Definition['train']>[1],
-  { name: model, state, train }: Definition,
+  request: Request,
+  definition: Definition,
 ): Promise<FitResult> {
   const { data } = request;
-  const { arena } = session.host;
-  const all: TargetResult[] = [];
-  for (const target of data.targets ?? []) {
-    const mark = arena.mark();
-    const targetData = withTarget(data, target);
-    const replayed = selectTargetSettings(request.replayed, target.name);
-    const targetRequest = { ...request, data: targetData, test: undefined, replayed };
-    const fitResult = await train(session, targetRequest);
-    if ('quantiles' in fitResult.facts)
-      throwConfigError('several quantiles need a single target: fit a model for each target');
-    const {
-      facts: extraFacts,
-      objective,
-      metrics = {},
-    } = fitResult.evaluate ? await fitResult.evaluate() : fitResult;
-    const facts = { ...columnMetadata(targetData), ...fitResult.facts, ...extraFacts };
-    const tensors = listFittedTensors(state, facts, fitResult.tensors);
-    const trained = { model, facts, tensors: keepOnly(arena, mark, tensors) };
-    all.push({ ...fitResult, model: { name: target.name, trained }, objective, metrics });
-  }
-  return mergeResults(data, all);
+  const fitted = await mapOnForks(session, { data, count: data.targets!.length }, (own, index) =>
+    fitTarget(own, request, definition, index),
+  );
+  return mergeResults(
+    data,
+    fitted.map(({ place }) => place(session.host.arena)),
+  );
 }
 
 /** Joins the results of several targets: objectives are added, metrics are averaged. */

@@ -1,0 +1,150 @@
+// Folds, members and targets run side by side within the caller's threads, with the results that they have one after the other.
+import { mock } from 'node:test';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { findThreadShare, mapSideBySide } from '../../../src/apps/api/hosts/thread-budget.ts';
+import { divideFolds } from '../../../src/apps/api/selection/plan-lanes.ts';
+import { usefulCores } from '../../../src/base/cores.ts';
+import { upTo } from '../../../src/base/lists.ts';
+import { nextTurn } from '../../../src/base/next-turn.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import { Host } from '../../../src/engine/supervisor/host.ts';
+import * as P from '../../../src/index.ts';
+
+const { uniform } = createPrng(3);
+const drawMatrix = (rows: number, columns: number) =>
+  upTo(rows).map(() => upTo(columns).map(() => uniform()));
+const X = drawMatrix(120, 4);
+const y = X.map(([a = 0, b = 0]) => a * b + uniform() / 10);
+
+test.after.each(() => mock.restoreAll());
+test.after(() => P.close());
+
+/** Watches the runs of all hosts: their most workers at once, and the hosts. */
+function watchRuns() {
+  const seen = { workers: 0, mostWorkers: 0, hosts: new Set<Host>() };
+  const run = Reflect.get(Host.prototype, 'run');
+  mock.method(Host.prototype, 'run', function (this: Host, ...args: Parameters<Host['run']>) {
+    const { workers = this.threads } = args[1];
+    seen.hosts.add(this);
+    seen.mostWorkers = Math.max(seen.mostWorkers, (seen.workers += workers));
+    return run.apply(this, args).finally(() => (seen.workers -= workers));
+  });
+  return seen;
+}
+
+test('shares: nested tasks never use more than the outermost threads, and keep their order', async () => {
+  for (const seed of upTo(40)) {
+    const { below } = createPrng(seed);
+    const threads = 2 + below(30);
+    let [busy, most] = [0, 0];
+    const work = async (signal: AbortSignal | undefined, depth: number): Promise<void> => {
+      const share = findThreadShare(signal);
+      const [own, count] = [share?.threads ?? threads, 2 + below(6)];
+      if (depth < 3) {
+        const division = { threads: own, lanes: 64, areEqual: below(2) === 0, signal };
+        const run = (index: number, next?: AbortSignal) => work(next, depth + 1).then(() => index);
+        return assert.equal(await mapSideBySide(count, division, run), upTo(count));
+      }
+      await share!.cores.take(own, signal!);
+      most = Math.max(most, (busy += own));
+      await nextTurn();
+      busy -= own;
+      share!.cores.end(own);
+    };
+    await work(undefined, 0);
+    assert.ok(most <= threads && most > threads / 2, `seed ${seed}: ${most} of ${threads}`);
+  }
+});
+
+test('shares: the error is that of the first task that fails, and later tasks are aborted', async () => {
+  const started: number[] = [];
+  const division = { threads: 4, lanes: 4, areEqual: true, signal: undefined };
+  const error = await mapSideBySide(9, division, async (index, signal) => {
+    started.push(index);
+    if (index === 2) throw new Error('third');
+    await nextTurn();
+    assert.is(signal!.aborted, index === 3);
+    if (index > 0) throw new Error(`task ${index}`);
+  }).catch((thrown: Error) => thrown.message);
+  assert.equal([error, started], ['task 1', [0, 1, 2, 3]]);
+});
+
+test('folds: the options of any part limit the threads and lanes', () => {
+  const plan = (estimator: object) => {
+    const { threads, lanes } = divideFolds([estimator], X, 5, {});
+    return [threads, lanes];
+  };
+  const vote = (options: object, threads?: number) =>
+    new P.VotingRegressor(
+      [
+        ['a', new P.Ridge({ threads: 3 })],
+        ['b', new P.Ridge({ threads: 1, ...options })],
+      ],
+      threads ? { threads } : {},
+    );
+  assert.equal(plan(vote({})), [3, 3]);
+  assert.equal(plan(vote({}, 16)), [16, 5]);
+  assert.equal(plan(vote({ memory: 2 ** 28 }, 16)), [4, 4]);
+  assert.equal(plan(vote({ memory: 20_000 }, 16)), [2, 1]);
+  assert.equal(plan(vote({ onProgress() {} })), [3, 1]);
+  assert.equal(
+    plan(
+      new P.Pipeline([
+        ['scale', new P.StandardScaler()],
+        ['vote', vote({ checkpoint: 'states' }, 4)],
+      ]),
+    ),
+    [4, 1],
+  );
+  assert.is(plan({ params: {} })[1], 1, 'an estimator of the user');
+});
+
+test('crossValidate: folds run side by side, with the same scores; a scorer sees them in order', async () => {
+  const run = async (threads: number) => {
+    const sizes: number[] = [];
+    const scoring = (_: unknown, rows: { length: number }) => sizes.push(rows.length);
+    const cv = [90, 30, 60].map((size) => [upTo(size), upTo(120).slice(size)] as const);
+    const estimator = new P.GradientBoostingRegressor({ nEstimators: 5, threads });
+    const folds = await P.crossValidate(estimator, X, y, { cv, scoring, returnEstimator: true });
+    const predicted = await Promise.all(folds.estimator!.map((model) => model.predict(X)));
+    return { sizes, predicted, scores: folds.map(({ rmse }) => rmse) };
+  };
+  const [alone, seen] = [await run(1), watchRuns()];
+  assert.equal(await run(2), alone);
+  assert.ok(seen.hosts.size >= 3, 'two hosts for folds, and one for the predictions');
+});
+
+test('a stack in a cross-validation stays within its threads, with the same predictions', async () => {
+  const wide = drawMatrix(1200, 90);
+  const labels = wide.map(([a = 0, b = 0]) => a - b);
+  const predict = (threads: number) => {
+    const members = [
+      ['a', new P.Ridge()],
+      ['b', new P.DecisionTreeRegressor({ maxDepth: 2 })],
+    ] as const;
+    const stack = new P.StackingRegressor(members, {
+      cv: 2,
+      threads,
+      finalEstimator: new P.Ridge(),
+    });
+    return P.crossValPredict(stack, wide, labels, { cv: 3 });
+  };
+  const [alone, seen] = [await predict(1), watchRuns()];
+  assert.equal(await predict(2), alone);
+  assert.is(seen.mostWorkers, 2);
+});
+
+test('targets: once one has taken long, the others run on forks, and give the same model', async () => {
+  const Y = X.map((row) => row.map((x, j) => x * row[(j + 1) % 4]!));
+  const predict = async (options: object) =>
+    (await new P.GradientBoostingRegressor({ nEstimators: 5, ...options }).fit(X, Y)).predict(X);
+  const [alone, seen] = [await predict({ threads: 1 }), watchRuns()];
+  // Each run seems to take a second.
+  const now = performance.now.bind(performance);
+  mock.method(performance, 'now', () => now() + 1000 * Math.min(1, seen.hosts.size));
+  assert.equal(await predict({}), alone);
+  assert.is(seen.hosts.size > 1, usefulCores() > 1);
+});
+
+test.run();
