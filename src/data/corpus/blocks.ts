@@ -5,7 +5,7 @@ import { msg, type Message } from '../../base/message.ts';
 import type { Corpus, CorpusBlock } from '../../engine/dataset/dataset.ts';
 import { limits } from '../../base/limits.ts';
 import { distinctLabels, gatherLabels } from '../load/labels.ts';
-import type { Session } from '../load/session.ts';
+import { gatherShards, type Session } from '../load/session.ts';
 import {
   checkLoadedRows,
   describeSpillFile,
@@ -219,7 +219,7 @@ export async function finishCorpus(
     raw.rowCounts,
     sumBy(blocks, (block) => block.documents),
   );
-  const all = await session.comm.allGather(counts);
+  const all = await gatherShards(session, counts);
   const total = (name: keyof typeof counts) => sumBy(all, (host) => host[name]);
   const [originalTokens, tokens, empty] = [
     total('before') + unknown,

@@ -7,7 +7,7 @@ import { limits } from '../../base/limits.ts';
 import { readAddress, readInteger } from '../../engine/memory/address.ts';
 import { countTextBytes, type Probe } from '../probe/shapes.ts';
 import { allReduceCounts } from '#node/data/load/distinct-values';
-import type { Session } from '../load/session.ts';
+import { isSharded, type Session } from '../load/session.ts';
 import { countDocuments, type RawBlock } from './blocks.ts';
 import { isBigram, isHtmlWord, MIN_WORD_LENGTH, WORD_PATTERN } from '../parse/word.ts';
 import { rereadStart, type TextFile } from './reread.ts';
@@ -153,7 +153,7 @@ export async function assignWordIds(
   }
   await countDocuments(session, counted.blocks, table);
   const { minDf = MIN_DF, maxDf = MAX_DF, documents } = counted;
-  const { alone = session.world.size === 1 } = counted;
+  const { alone = !isSharded(session) } = counted;
   const minDocuments = minDf < 1 ? Math.ceil(minDf * documents) : minDf;
   const maxDocuments = Math.floor(maxDf > 1 ? Math.min(maxDf, documents) : maxDf * documents);
   const localWords = await selectLocalWords(
