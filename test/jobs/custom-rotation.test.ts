@@ -71,11 +71,29 @@ for (const [count, users, items] of [
   });
 }
 
+test('an f64 table keeps steps that float32 would lose', async () => {
+  const table = { columns: 3, type: 'f64', initial: () => [1, 2, 3] } as const;
+  const program = defineRotation({
+    tables: () => [
+      { name: 'items', per: 'item', ...table },
+      { name: 'total', rows: 1, ...table },
+    ],
+    update({ block, table: open }) {
+      for (const { item } of block)
+        for (const row of [open('items').edit(item), open('total').edit(0)]) row[2] += 2 ** -30;
+    },
+  });
+  const data = Array.from({ length: 512 }, (_, i) => ({ user: i, item: i % 2, rating: 1 }));
+  const { tables } = await run(program, { data, maxIter: 1 });
+  assert.equal(Object.keys(tables), ['items', 'total']);
+  assert.equal([...tables.items[1], tables.total[0][2]], [1, 2, 3 + 2 ** -22, 3 + 2 ** -21]);
+});
+
 // Each is a function without free variables, since its text also becomes a module.
 const factorization = () => ({
   tables: () => [
     { name: 'users', per: 'user', columns: 2, initial: { uniform: 0.5 } },
-    { name: 'items', per: 'item', columns: 2, initial: { uniform: 0.5 } },
+    { name: 'items', per: 'item', columns: 2, type: 'f64', initial: { uniform: 0.5 } },
   ],
   update({ block, table, prng, sum }) {
     for (const { user, item, rating } of block) {
@@ -120,14 +138,14 @@ const gibbs = () => ({
 });
 
 test('a factorization is bit-identical on any hosts, and after a resume', () =>
-  withProgramFiles(`defineRotation((${factorization})())`, ({ program, data }) => {
+  withProgramFiles(`defineRotation((${String(factorization)})())`, ({ program, data }) => {
     const lines = drawRatings(300, 40, 30).map((row) => `${Object.values(row).join(' ')}\n`);
     writeFileSync(data, lines.join(''));
     return assertSameEverywhere(`"${program}" "${data}" --max-iter 3`);
   }));
 
 test('a Gibbs sampler visits every token, and is bit-identical on any hosts and after a resume', () =>
-  withProgramFiles(`defineRotation((${gibbs})())`, async ({ program, data }) => {
+  withProgramFiles(`defineRotation((${String(gibbs)})())`, async ({ program, data }) => {
     const { below } = createPrng(1);
     const documents = Array.from({ length: 30 }, () =>
       [0, 7, 14].map((first) => [first + below(7), 1 + below(3)]),
@@ -146,8 +164,25 @@ test('a Gibbs sampler visits every token, and is bit-identical on any hosts and 
     });
   }));
 
+test('hosts that each hold all texts find the vocabulary and the tokens of one host', () =>
+  withProgramFiles(
+    `defineRotation({ input: 'tokens', maxIter: 1, tables: () => [],
+      update: ({ block, data, sum }) => sum({ words: block.count * data.words, tokens: block.count * data.tokens }) })`,
+    async ({ program, data }) => {
+      // Word k is in every kth line, so some are too frequent and some too rare.
+      const words = Array.from({ length: 26 }, (_, k) => `word${String.fromCharCode(97 + k)}`);
+      const lines = Array.from({ length: 24 }, (_, i) =>
+        words.filter((_word, k) => (i + 1) % (k + 1) === 0),
+      );
+      writeFileSync(data, lines.map((line) => `${line.join(' ')}\n`).join(''));
+      const job = parseTrainJob(`"${program}" "${data}"`);
+      const one = await trainOnSite(job, { threads: [1] }, () => ({}));
+      assert.equal((await trainOnSite(job, { threads: [1, 1] }, () => ({}))).metrics, one.metrics);
+    },
+  ));
+
 test('every host ends with the whole model, and scores the test set with it', () =>
-  withProgramFiles(`defineRotation((${factorization})())`, async ({ program, data }) => {
+  withProgramFiles(`defineRotation((${String(factorization)})())`, async ({ program, data }) => {
     writeFileSync(
       data,
       drawRatings(300, 40, 30)

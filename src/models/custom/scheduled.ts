@@ -1,6 +1,5 @@
 // What `defineCoordinates` and `defineRotation` share: the common part of their contexts, and the step from a scheduled
 // program to a custom model.
-import { formatExcerpt, throwConfigError } from '../../base/errors.ts';
 import type { AnyProgram, Context } from '../../engine/program/program.ts';
 import { defaultProgramName, type CustomModel, type CustomProgram } from './define.ts';
 import { createScoringParts } from './scorer.ts';
@@ -23,13 +22,6 @@ export function selectKernelContext<Options, Data>(
 ): KernelContext<Options, Data> {
   const { options, data, array, kernels, userKernels, poll } = ctx;
   return { options, data: data as Data, array, kernels, userKernels, poll };
-}
-
-/** @throws ERR_CONFIG unless a field of a definition is absent or has one of the values */
-export function checkChoice(field: string, value: unknown, choices: readonly unknown[]): void {
-  if (value === undefined || choices.includes(value)) return;
-  const listed = choices.map((choice) => formatExcerpt(choice)).join(' or ');
-  throwConfigError(`${field} must be ${listed}, got ${formatExcerpt(value)}`);
 }
 
 type Definition = {

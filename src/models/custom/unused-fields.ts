@@ -1,6 +1,7 @@
-// Names the fields of a custom algorithm that have no effect. A training refuses them; a saved model still opens with its program.
+// Checks the fields of a custom algorithm, and names those that have no effect.
+// A training refuses them; a saved model still opens with its program.
 import { listRenamedFields } from '../../base/renamed-fields.ts';
-import { throwConfigError } from '../../base/errors.ts';
+import { formatExcerpt, throwConfigError } from '../../base/errors.ts';
 import { findNearestWord } from '../../base/suggest.ts';
 import type { AnyProgram, TableSpec } from '../../engine/program/program.ts';
 
@@ -86,6 +87,13 @@ export function listUnused(
 export function listUnusedFields(form: ShortForm, program: object): readonly string[] {
   const fields: readonly string[] = shortFormFields[form];
   return [...listRenamedFields(form, program, fields), ...listUnused(form, program, fields)];
+}
+
+/** @throws ERR_CONFIG unless a field of a definition is absent or has one of the values */
+export function checkChoice(field: string, value: unknown, choices: readonly unknown[]): void {
+  if (value === undefined || choices.includes(value)) return;
+  const listed = choices.map((choice) => formatExcerpt(choice)).join(' or ');
+  throwConfigError(`${field} must be ${listed}, got ${formatExcerpt(value)}`);
 }
 
 /** The program, whose `tables` now throws ERR_CONFIG for an unknown field. */

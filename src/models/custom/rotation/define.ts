@@ -26,10 +26,11 @@ import { defineTypedProgram } from '../../core/solver/typed-program.ts';
 import { computeMeanLoss, type CustomProgram } from '../define.ts';
 import type { Declarations } from '../options.ts';
 import { writeRunRecord } from '../run-record.ts';
-import { checkChoice, toCustomProgram } from '../scheduled.ts';
+import { toCustomProgram } from '../scheduled.ts';
+import { checkChoice } from '../unused-fields.ts';
 import { addToSums, checkSumNames, type Sums } from '../sums.ts';
 import { countBlockEntries, cutMatrix } from './grid.ts';
-import { countCopyBytes, mergeCopies, type PlacedTable } from './tables.ts';
+import { countCopyBytes, mergeCopies, publishTable, type PlacedTable } from './tables.ts';
 import type { Rotation, RotationInput, RotationTable } from './types.ts';
 import { layOutBuffers, listTables, localPieces, phases, startWorker } from './worker.ts';
 import type { AnyRotation, BlockSums, Buffers, Options, WorkerState } from './worker.ts';
@@ -81,8 +82,9 @@ function* rotate(ctx: Driver, rotation: AnyRotation): PhaseSteps<void, Answer> {
     home: (block: number) => firstWorkerOfPart(ctx, grid, Math.floor(block / grid)),
   };
   const record = yield* walkPasses(ctx, {
-    // oxlint-disable-next-line require-yield -- the tables have their initial values
+    // oxlint-disable-next-line require-yield -- the workers have nothing to do
     *begin(): PhaseSteps<State, Answer> {
+      for (const table of tables) if (table.spec !== table.saved) publishTable(ctx, table, 'spec');
       return { nIter: 0, now: {}, before: undefined };
     },
     *pass(state: State) {
@@ -106,7 +108,7 @@ function* rotate(ctx: Driver, rotation: AnyRotation): PhaseSteps<void, Answer> {
     ...(rotation.local !== undefined && { sharded }),
   });
   if (ctx.hosts.length > 1) yield* gather();
-  for (const table of tables) ctx.share(table.name, 0, countTableBytes(table));
+  for (const table of tables) publishTable(ctx, table, 'saved');
   writeRunRecord(ctx, record);
 }
 
@@ -151,7 +153,7 @@ export function defineRotation<
     ...definePhases<Options, WorkerState, Buffers, Answer>(phases, (ctx) => rotate(ctx, rotation)),
     tables(setup: Setup<Options>) {
       checkGrid(setup);
-      return listTables(rotation, setup).map(({ spec }) => spec);
+      return listTables(rotation, setup).flatMap(({ saved, spec }) => [...new Set([saved, spec])]);
     },
     buffers: (setup) => layOutBuffers(rotation, setup),
     pieces: ({ partitions }) => ({ [localPieces]: partitions ** 2 }),

@@ -45,8 +45,10 @@ export type RotationInput = keyof Inputs;
 /** The declaration of a table of a rotation. It has either `per` or `rows`. */
 export type RotationTable<Input extends RotationInput = RotationInput> = Pick<
   TableSpec,
-  'name' | 'columns' | 'type' | 'initial'
+  'name' | 'columns' | 'initial'
 > & {
+  /** Default f32. An f64 table starts from f32 values, and the model has it as f32. */
+  readonly type?: 'f32' | 'f64' | 'i32';
   /** The table has a row for each user, item, document or word. A block has its own rows to itself. */
   readonly per?: Inputs[Input]['per'];
   /** Number of rows of a small table that all blocks change, such as totals. Their changes are added up after each stratum. */
@@ -63,7 +65,7 @@ export type BlockTable<Values = Float32Array> = {
   readonly columns: number;
   /** For kernels: row r is at the address `at + r · rowBytes`. */
   readonly at: number;
-  /** Bytes from one row to the next: 4 · columns, rounded up to a multiple of 16. */
+  /** Bytes from one row to the next: those of its values, rounded up to a multiple of 16. */
   readonly rowBytes: number;
   /** A row, to read and to change in place. @throws ERR_PROGRAM for a row of another block */
   edit(row: number): Values;
@@ -71,11 +73,13 @@ export type BlockTable<Values = Float32Array> = {
 
 type Tables = readonly RotationTable[];
 
-/** The array type of each table's rows, by name. */
-type RowTypes<T extends Tables> = {
+/** The array type of each table's rows, by name. `Wide` is that of an f64 table. */
+type RowTypes<T extends Tables, Wide = Float64Array> = {
   [Table in T[number] as Table['name']]: Table extends { readonly type: 'i32' }
     ? Int32Array
-    : Float32Array;
+    : Table extends { readonly type: 'f64' }
+      ? Wide
+      : Float32Array;
 };
 
 /** The context of a rotation's `update`. */
@@ -139,7 +143,7 @@ export type Rotation<
   stop?(now: Sums, before: Sums): boolean;
   /** Predicts a rating, or a number or a class for a document, as in `defineRatings` and `defineDocuments`. */
   predict?(
-    tables: { readonly [Name in keyof RowTypes<T>]: readonly RowTypes<T>[Name][] },
+    tables: { readonly [Name in keyof RowTypes<T>]: readonly RowTypes<T, Float32Array>[Name][] },
     row: Inputs[Input]['row'],
     options: ProgramOptions<O>,
   ): number | ArrayLike<number>;

@@ -124,7 +124,7 @@ type BlockRows = ReturnType<typeof takeRows>;
 function callUpdate(ctx: Worker, rows: BlockRows, { block, epoch }: BlockTask): Sums {
   const { rotation, user, locals } = ctx.state;
   const tables = new Map(
-    rows.map((each) => [each.table.name, openBlockTable(ctx, each.table, each)]),
+    rows.map((each) => [each.table.declared.name, openBlockTable(ctx, each.table, each)]),
   );
   const refuseTable = (name: string) => {
     const names = [...tables.keys()].join(', ') || 'none';
