@@ -23,6 +23,7 @@ const shortened: Readonly<Record<string, readonly string[]>> = {
   '12-bpr.ts': ['--max-iter', '2'],
   '13-lasso.ts': ['--max-iter', '2'],
   '14-rotation.ts': ['--max-iter', '2'],
+  '15-own-schedule.ts': ['--max-iter', '2'],
 };
 
 test('examples are numbered consecutively from 01', () => {

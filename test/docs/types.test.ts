@@ -18,9 +18,15 @@ const parts: Readonly<Record<string, readonly [before: string, behind: string]>>
      declare const [variables, gram, changes]: [number, Float64Array, Float64Array];`,
     '',
   ],
-  '...stepwise(': [
-    `import { defineProgram, stepwise, walkPasses } from 'perpetuum';
-     declare const [works, bytes]: [[], number];
+  'const ticket = yield* post(': [
+    `import { defineProgram, post, waitFor, type Schedule } from 'perpetuum';
+     declare const [works, schedule]: [[], Schedule];
+     defineProgram({ name: 'post', tables: () => [], start: () => undefined, push: () => undefined, *steps(ctx) {`,
+    '} });',
+  ],
+  '*steps(ctx) {': [
+    `import { createSchedule, defineProgram, walkPasses, type ScheduleOptions } from 'perpetuum';
+     declare const [works, bytes, variables, options]: [[], number, number, ScheduleOptions];
      defineProgram({ name: 'steps', tables: () => [], start: () => undefined, push: () => undefined,`,
     '});',
   ],

@@ -219,7 +219,7 @@ for (const [name, define, width, flags] of [
   ['an SVM', svm, 330, ''],
 ] as const) {
   test(`${name} is bit-identical on any hosts, and after a resume`, () =>
-    withProgramFiles(`defineCoordinates((${define})())`, ({ program, data }) => {
+    withProgramFiles(`defineCoordinates((${String(define)})())`, ({ program, data }) => {
       const { x, y } = drawRows(40, width, 0.6);
       const lines = x.map((row, i) => {
         const cells = row.flatMap((value, j) => (value ? [`${j + 1}:${value}`] : []));
@@ -235,7 +235,7 @@ test('mistakes in a program are errors that say what to do', async () => {
   const group = () => 0;
   for (const [fields, code, text] of [
     [{ push: undefined }, 'ERR_CONFIG', 'needs the function push'],
-    [{ update: async () => 0 }, 'ERR_CONFIG', 'update must be synchronous'],
+    [{ update: async () => await Promise.resolve(0) }, 'ERR_CONFIG', 'update must be synchronous'],
     [{ groups: group }, 'ERR_CONFIG', 'did you mean group?'],
     [{ variables: 'row' }, 'ERR_CONFIG', "must be 'columns' or 'rows'"],
     [{ variables: 'rows', group }, 'ERR_CONFIG', 'group joins columns'],

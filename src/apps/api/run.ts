@@ -16,7 +16,7 @@ import { createProgramModel } from '../../jobs/custom/custom-model.ts';
 import { preloadTables } from '../../jobs/memory/preload-tables.ts';
 import { checkPredicts } from '../../jobs/predict/predict.ts';
 import { openProgram } from '../../jobs/custom/user-program.ts';
-import { isShortForm } from '../../models/custom/define.ts';
+import { getDeclaration } from '../../models/custom/declared.ts';
 import { onDiskRowList, rowList, type TrainedTables } from '../../models/custom/row-list.ts';
 import { readIdMaps, type Id, type IdMaps } from '../../models/factors/mf/ids.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
@@ -89,7 +89,7 @@ async function createRunnable(program: ProgramOrModule): Promise<Runnable> {
     return { model: createProgramModel(await openProgram(path)) as Model<never>, here: false };
   }
   const origin = { source: { url: '' }, userKernels: undefined, path: '', hash: '' };
-  const input = isShortForm(program) ? program.model.input : 'samples';
+  const input = getDeclaration(program).input ?? 'samples';
   const opened = { program, warnings: collectWarnings(program), origin, input };
   return { model: createProgramModel(opened) as Model<never>, here: true };
 }

@@ -49,11 +49,12 @@ type PassSteps<Work, Answer, T> = Generator<readonly Work[], T, readonly Answer[
 /** A scheduled algorithm as a sequence of passes, between which checkpoints can be saved. */
 export type Passes<Work, Answer, State> = {
   /** The state before the first pass. */
-  begin(): PassSteps<Work, Answer, State>;
+  begin(): PassSteps<Work, Answer, State> | Generator<never, State, unknown>;
   /** Converts a state that an earlier version may have saved. All parts of the state are on this host. */
   restored?(state: State): void;
   /** Carries out a pass, which changes the state. Returns whether it was the last one. */
-  pass(state: State): PassSteps<Work, Answer, boolean>;
+  // With `NoInfer`, TypeScript gives a `yield` in it the type of the answers.
+  readonly pass: NoInfer<(state: State) => PassSteps<Work, Answer, boolean>>;
   /** The buffers to save; `{}` if there are none. Tables are always saved. Undefined if the state after this pass is too large to save. */
   checkpoint?(state: State): Parts | undefined;
   /** The sharded state to save: either fixed, or a function of the state. */

@@ -32,11 +32,11 @@ import type { Parts, PieceSizes, PieceSizer, Plain, ShardedState } from './pass-
 export type { TableSpec };
 
 /** What every thread of a run knows before it starts. */
-export type Setup<Options> = {
+export type Setup<Options, Data = Dataset> = {
   /** The options of the run. */
   readonly options: Options;
   /** The data set. */
-  readonly data: Dataset;
+  readonly data: Data;
   /** Number of workers. */
   readonly workers: number;
   /** Each host's workers, as a range [first, last) of global worker numbers. A run on one host has one entry. */
@@ -59,7 +59,7 @@ export type BufferSpec = {
 };
 
 /** The parts of the context that all functions of a program may use. */
-export type Context<Options> = Setup<Options> & {
+export type Context<Options, Data = Dataset> = Setup<Options, Data> & {
   /** The shared WebAssembly memory of this host. */
   readonly arena: Arena;
   /** The built-in WebAssembly kernels, which the manual lists. */
@@ -162,7 +162,7 @@ export type LocalRows = {
 };
 
 /** The context of a `push`: data, parameter tables and the worker's state. */
-export type PushContext<Options, State> = Context<Options> &
+export type PushContext<Options, State, Data = Dataset> = Context<Options, Data> &
   LocalRows &
   Sharing &
   Signals &
@@ -214,7 +214,7 @@ export type BegunPhase = {
 };
 
 /** The context of `schedule` and `pull`. */
-export type ScheduleContext<Options, State> = Context<Options> &
+export type ScheduleContext<Options, State, Data = Dataset> = Context<Options, Data> &
   Sharing & {
     /** The scheduler's private state, which `startSchedule` returned. */
     readonly state: State;
@@ -277,7 +277,14 @@ export type PartitionWork = {
 };
 
 /** A distributed training algorithm: its parameter tables, and its `schedule`, `push` and `pull` functions. */
-export type Program<Options, Work, State, ScheduleState = unknown, Partial = unknown> = {
+export type Program<
+  Options,
+  Work,
+  State,
+  ScheduleState = unknown,
+  Partial = unknown,
+  Data = Dataset,
+> = {
   /** Name of the algorithm. */
   readonly name: string;
   /**
@@ -286,22 +293,22 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    */
   readonly sharded?: boolean;
   /** Declares the parameter tables. */
-  tables(setup: Setup<Options>): readonly TableSpec[];
+  tables(setup: Setup<Options, Data>): readonly TableSpec[];
   /** Declares buffers in shared memory, which `ctx.buffer` finds by name. */
-  buffers?(setup: Setup<Options>): readonly BufferSpec[];
+  buffers?(setup: Setup<Options, Data>): readonly BufferSpec[];
   /**
    * For programs with `schedule`: declares state that is sharded over the hosts, as a map from a name to its number of
    * pieces. A piece has the same number on all hosts, but uses memory only on hosts that hold it (`ctx.pieces`). So N
    * hosts can hold N times as much state as one.
    */
-  pieces?(setup: Setup<Options>): Readonly<Record<string, number>>;
+  pieces?(setup: Setup<Options, Data>): Readonly<Record<string, number>>;
   /**
    * Bytes of deltas that one push may write. By default the log grows on demand; with a `schedule`, it has the size of all
    * dense tables plus 1 MiB, at most 64 MiB.
    */
-  deltaBytes?(setup: Setup<Options>): number;
+  deltaBytes?(setup: Setup<Options, Data>): number;
   /** Bytes of `ctx.scratch`, for each thread that uses it; default 20 MiB. */
-  scratchBytes?(setup: Setup<Options>): number;
+  scratchBytes?(setup: Setup<Options, Data>): number;
   /**
    * Initial values of `ctx.local`, the named typed arrays that a partition keeps between pushes. This state moves with
    * its partition to another thread, and is saved with the run. `rows`: number of rows of the partition.
@@ -309,19 +316,19 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    *     local: ({ data }) => ({ u: new Float64Array(data.columns) }),
    */
   local?(
-    setup: Setup<Options>,
+    setup: Setup<Options, Data>,
     part: { readonly partition: number; readonly rows: number },
   ): LocalState;
   /** Private state of one worker, made before its first push, and again when a saved run resumes. */
-  start(ctx: Context<Options> & LocalRows & { readonly worker: number }): State;
+  start(ctx: Context<Options, Data> & LocalRows & { readonly worker: number }): State;
   /** Declares rows that the next push reads, of tables with access `rows`. Called before the runtime waits for the rows. */
-  reads?(ctx: PushContext<Options, State>, work: Work): Reads;
+  reads?(ctx: PushContext<Options, State, Data>, work: Work): Reads;
   /**
    * Names rows of tables with access `rows` that a later push will read: if other hosts own them, they are fetched
    * while this push computes. This is only a hint: nothing waits for it, and it is dropped if `limits.prefetchesMax`
    * fetches are already pending. Called after `reads`; the row numbers are copied at once.
    */
-  prefetch?(ctx: PushContext<Options, State>, work: Work): Reads;
+  prefetch?(ctx: PushContext<Options, State, Data>, work: Work): Reads;
   /**
    * True if `prefetch` names exactly the rows that `work.partition` reads at `work.clock + 1`. It is then called up to half the
    * staleness bound earlier, and that push waits for the rows. Owners send a host only the rows that it names, instead of every
@@ -334,25 +341,25 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    */
   readonly foldsEachPush?: boolean;
   /** Computes an update on a worker: reads tables, and adds deltas to them. It must not wait. */
-  push(ctx: PushContext<Options, State>, work: Work): Partial;
+  push(ctx: PushContext<Options, State, Data>, work: Work): Partial;
   /**
    * True: the pushes of `clock` see all updates of all earlier clocks, for any staleness. They wait for the slowest
    * worker, so use it rarely: before an objective is computed, say. For data-parallel programs; all workers must
    * get the same answer.
    */
-  barrier?(clock: number, setup: Setup<Options>): boolean;
+  barrier?(clock: number, setup: Setup<Options, Data>): boolean;
   /**
    * True: the workers of a host go from clock to clock together, so that each may read values that the others wrote
    * to a buffer in the previous clock. Staleness is then only between hosts. For data-parallel programs.
    */
-  hostLockstep?(setup: Setup<Options>): boolean;
+  hostLockstep?(setup: Setup<Options, Data>): boolean;
   /**
    * Number of stages of a clock; default 1. `push` is called once for each stage, with a barrier of the host's workers
    * in between, so they can cooperate through buffers without any message to other hosts. All stages read the same
    * copy of the tables, and their deltas are folded after the last. For data-parallel programs with one partition for
    * each worker.
    */
-  stages?(clock: number, setup: Setup<Options>): number;
+  stages?(clock: number, setup: Setup<Options, Data>): number;
   /** The program that computes predictions from this program's tables. */
   readonly scorer?: AnyProgram;
   /** The program that ranks items for users, from this program's tables. */
@@ -360,31 +367,31 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
   /** The program that reads this program's input files. */
   readonly reader?: AnyProgram;
   /** Length of a data-parallel run (no `schedule`) in clocks. Default, if `maxIter` is declared: one clock per pass. */
-  clocks?(setup: Setup<Options>): number;
+  clocks?(setup: Setup<Options, Data>): number;
   /**
    * Clocks per pass; each visits a slice of the rows (`ctx.rows`). A data-parallel run that is asked to end early
    * (SIGTERM, --deadline) ends after a whole number of passes; without this function it stops without a result.
    */
-  passClocks?(setup: Setup<Options>): number;
+  passClocks?(setup: Setup<Options, Data>): number;
   /**
    * For programs without `schedule` and with `passClocks`: the buffers that a run needs, besides its tables and `local`,
    * to resume after any pass. Workers then begin with the state that `start` makes, at a clock other than 0.
    * These buffers must have the same contents on all hosts. Undefined if the run cannot be resumed.
    */
-  checkpoint?(setup: Setup<Options>): Parts | undefined;
+  checkpoint?(setup: Setup<Options, Data>): Parts | undefined;
   /** True if a saved run may resume with a different number of partitions. Default: false. */
-  canRepartition?(setup: Setup<Options>): boolean;
+  canRepartition?(setup: Setup<Options, Data>): boolean;
   /** True if the schedule reads `ctx.ending`, so that an early end gives a result. */
   readonly canStopEarly?: boolean;
   /** State of the scheduler, made before the first schedule. */
-  startSchedule?(ctx: Context<Options>): ScheduleState;
+  startSchedule?(ctx: Context<Options, Data>): ScheduleState;
   /**
    * The next updates: element w is the work for worker w, counted over all hosts. Undefined if there is nothing to
    * schedule; the run ends when nothing is in flight either.
    */
-  schedule?(ctx: ScheduleContext<Options, ScheduleState>): readonly Work[] | undefined;
+  schedule?(ctx: ScheduleContext<Options, ScheduleState, Data>): readonly Work[] | undefined;
   /** Folds the partial results in, in worker order, before the next schedule. */
-  pull?(ctx: ScheduleContext<Options, ScheduleState>, partials: readonly Partial[]): void;
+  pull?(ctx: ScheduleContext<Options, ScheduleState, Data>, partials: readonly Partial[]): void;
   /**
    * For programs with `schedule` and no pipeline: the name of a buffer of i32 that is summed over the hosts in every clock.
    * It starts at 0. Pushes add to it, with `Atomics.add`; `pull` finds all their additions in it, and may clear it.
@@ -397,12 +404,16 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    * Buffers and tables written in place have no copies, so a pipelined program must give each clock in flight
    * its own region of them.
    */
-  pipeline?(setup: Setup<Options>): number;
+  pipeline?(setup: Setup<Options, Data>): number;
   /**
    * For --audit: returns why two items passed to `ctx.began` must not be in flight together, or undefined if they may.
    * Decide this from the data, not from the schedule's own records.
    */
-  conflict?(ctx: ScheduleContext<Options, ScheduleState>, a: number, b: number): string | undefined;
+  conflict?(
+    ctx: ScheduleContext<Options, ScheduleState, Data>,
+    a: number,
+    b: number,
+  ): string | undefined;
 };
 
 /** A program of any types, as the runtime holds it. */

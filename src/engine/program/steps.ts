@@ -1,7 +1,7 @@
 // A schedule written as a generator: `const partials = yield works`. It reads from top to bottom instead of being a
 // state machine over phases; the scheduler still calls `schedule` and `pull`.
 import { SystemError } from '../../base/errors.ts';
-import type { SampleBlock } from '../dataset/dataset.ts';
+import type { Dataset, SampleBlock } from '../dataset/dataset.ts';
 import type { SampleRow } from '../dataset/rows/samples.ts';
 import type { PartitionedRows, PushContext, ScheduleContext } from './program.ts';
 
@@ -99,15 +99,15 @@ export function stepwise<Options, Work, Partial>(
 type PartitionRows = PartitionedRows<SampleRow, SampleBlock>['partitions'][number];
 
 /** Computes some sums over the rows of a partition. `about`: what the schedule asks, such as a list of variables. */
-type SumFunction<Options> = (
+export type SumFunction<Options, Data = Dataset> = (
   rows: PartitionRows,
   about: never,
-  ctx: PushContext<Options, undefined>,
+  ctx: PushContext<Options, undefined, Data>,
 ) => ArrayLike<number>;
 
 /** A request for sums, sent to all partitions. A worker replies with `Answers`, one for each of its partitions. */
-type SumRequest = { readonly kind: string; readonly about: unknown };
-type Answers = readonly ArrayLike<number>[];
+export type SumRequest = { readonly kind: string; readonly about: unknown };
+export type Answers = readonly ArrayLike<number>[];
 
 /** Asks all partitions; returns the sum of their answers, added up in the order of partitions. */
 export type Ask<Sums> = <Kind extends keyof Sums & string>(

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Model } from '../../models/core/model.ts';
-import { isShortForm } from '../../models/custom/define.ts';
+import { getDeclaration } from '../../models/custom/declared.ts';
 import { loadModule } from '../../models/custom/load-module.ts';
 import { parseProgramModule } from '../../engine/program/module.ts';
 import type { ProgramModule } from '../../engine/program/program.ts';
@@ -22,7 +22,7 @@ export async function openProgram(path: string): Promise<LoadedProgram> {
   };
   const opened = parseProgramModule(loaded, path);
   const { program } = opened;
-  return { ...opened, origin, input: isShortForm(program) ? program.model.input : input };
+  return { ...opened, origin, input: getDeclaration(program).input ?? input };
 }
 
 export async function loadUserModel(path: string): Promise<Model<Samples>> {

@@ -190,7 +190,7 @@ export const isShortForm = (program: AnyProgram): program is CustomProgram =>
   'model' in program && isKind(program.model);
 
 const isKind = (model: unknown): boolean =>
-  typeof model === 'object' && model !== null && 'input' in model && 'labels' in model;
+  typeof model === 'object' && model !== null && 'loads' in model;
 
 /** The mean loss of a pass, if the program sums up `loss` and `rows`. */
 export function computeMeanLoss({ loss, rows }: Sums): number | undefined {

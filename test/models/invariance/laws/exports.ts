@@ -58,8 +58,10 @@ const others = Object.values({
   'other names, and other forms of these': `Pipeline pipeline outOfRangeFeatures auc`,
   'files, whose models are the cells of table.ts': `train readCsv readTable exitCodeOf`,
   'sample data': `makeCircles makeMoons makeRegression`,
-  'custom algorithms': `run defineDocuments defineProgram defineRatings defineRows defineSamples createCoordinator
-    createCorrelations createSchedule createShard evenShards sparseScratchBytes stepwise sumPartitions sumwise walkPasses`,
+  'custom algorithms': `run defineCoordinates defineRotation
+    defineDocuments defineProgram defineRatings defineRows defineSamples createCoordinator
+    createCorrelations createSchedule createShard evenShards sparseScratchBytes stepwise sumPartitions sumwise walkPasses
+    post waitFor`,
 }).flatMap((names) => names.split(/\s+/));
 
 function attempt(body: () => unknown): unknown {
