@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { singleHostComm } from '../../src/base/collective.ts';
 import { singleHostWorld } from '../../src/base/world.ts';
-import { listNamedPaths } from '../../src/data/convert/part-files.ts';
+import { listNamedPaths, type PartSources } from '../../src/data/convert/part-files.ts';
 import { expandPaths } from '../../src/data/convert/paths.ts';
 import {
   compareInputs,
@@ -14,8 +14,10 @@ import {
   refuseExtraFiles,
   sampleInputs,
 } from '../../src/data/inventory.ts';
+import { openRemoteFiles } from '../../src/data/remote/files.ts';
 import { hashData } from '../../src/jobs/checkpoint/data-hash.ts';
 import { withFolder } from '../helpers/command.ts';
+import { createBucketVariables, serveFiles, withVariables } from '../helpers/file-server.ts';
 
 function write(path: string, text = 'a,y\n1,2\n'): void {
   mkdirSync(dirname(path), { recursive: true });
@@ -81,6 +83,30 @@ test('inventory: a part that was still being written may be finished and renamed
     write(join(data, 'part-2.csv'));
     assert.equal(await hash(), before);
   }));
+
+test('inventory: under a prefix in a bucket, a new part is left out and a lost one is noticed', async () => {
+  const server = await serveFiles({ 'lake/t/part-1.csv': 'a\n1\n', 'lake/t/part-2.csv': 'a\n2\n' });
+  const address = 's3://lake/t/';
+  const open = async <T>(listing: string, body: (sources: PartSources) => Promise<T>) => {
+    const fileLists = pinInputs(listing);
+    const { files: remote, close } = await openRemoteFiles([address], new AbortController().signal);
+    return body({ remote, fileLists }).finally(close);
+  };
+  await withVariables(createBucketVariables(server.url), async () => {
+    const listing = await open('', (sources) =>
+      listInputs([[address]], sources, assert.unreachable),
+    );
+    const sample = (sources: PartSources) => sampleInputs([[address]], sources);
+    const samples = await open('', sample);
+    server.files.set('/lake/t/part-0.csv', Buffer.from('a\n0\n'));
+    assert.equal([await open(listing, sample), (await open('', sample)).length], [samples, 3]);
+    server.files.delete('/lake/t/part-2.csv');
+    const checking = open(listing, (sources) =>
+      compareInputs(samples, { ...sources, needsAll: false }),
+    );
+    assert.match(await checking.then(String, String), /part-2\.csv: .* missing here/);
+  }).finally(server.close);
+});
 
 test('inventory: a copy must have the same bytes, and only rank 0 needs every file', () =>
   withFolder(async (data) => {
