@@ -116,6 +116,8 @@ export async function withControlPlane(
     await waitFor('the certificate', () => existsSync(join(folder, 'apiserver.key')));
     serve('kubectl', `proxy --unix-socket=${socketPath}`);
     await waitFor('the API server', () => exists('/api/v1/namespaces/default'));
+    // The controllers wait only 10 s for this.
+    await waitFor('a healthy API server', () => plane.kubectl('get --raw /healthz').code === 0);
     serve('kube-controller-manager', controllerOptions);
     await waitFor('the controllers', () =>
       exists('/api/v1/namespaces/default/serviceaccounts/default'),
