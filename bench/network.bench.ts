@@ -32,7 +32,7 @@ const jobs: Readonly<Record<string, Job>> = {
     epochs: 1,
     listArguments: () => [
       ...'fm --n-components 16 --lambda 0.2'.split(' '),
-      makeData('pairwise-clicks.svm', 600_000),
+      makeData('pairwise-clicks.svm', 300_000),
       ...['--test', makeData('pairwise-clicks-test.svm', 30_000)],
     ],
   },
@@ -48,7 +48,7 @@ const jobs: Readonly<Record<string, Job>> = {
     epochs: parameter('epochs', 1, 3),
     listArguments: () => [
       ...'dnn --hidden-layer-sizes 128,64'.split(' '),
-      ...splitTable(makeData('particles.csv', 220_000)),
+      ...splitTable(makeData('particles.csv', 110_000)),
     ],
   },
 };
