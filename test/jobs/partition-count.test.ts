@@ -68,7 +68,7 @@ test('one partition: with millions of features, is chosen only for non-smooth lo
     nonzeros: 2e7,
   } as never;
   const countPartitions = (model: typeof svm | typeof svr, options: object) =>
-    model.choosePartitions!(data, { kernel: 'linear', ...options }, 4);
+    model.choosePartitions!(data, { kernel: 'linear', ...options }, { size: 4 });
   assert.equal([countPartitions(svm, {}), countPartitions(svr, {})], [undefined, undefined]);
   assert.equal(
     [countPartitions(svm, { loss: 'hinge' }), countPartitions(svr, { epsilon: 1 })],

@@ -55,7 +55,7 @@ const ratings = (count: number, items: number) => ({ kind: 'ratings', count, ite
 test('single host: each term of the cost model can change the decision', () => {
   const cost = { steps: 100, computeNs: 1e7, roundTrips: 1, bytes: 0 };
   const choose = (change: object, hosts = 2, rows = 1) =>
-    preferSingleHost(dense(rows, 1) as never, hosts, { ...cost, ...change });
+    preferSingleHost(dense(rows, 1) as never, { size: hosts }, { ...cost, ...change });
   assert.is(choose({}), undefined);
   for (const change of [{ roundTrips: 20 }, { bytes: 1e6 }, { workFactor: 3 }]) {
     assert.is(choose(change), 1);
@@ -64,6 +64,20 @@ test('single host: each term of the cost model can change the decision', () => {
     assert.is(choose({ ...change, steps: 1 }), undefined);
   }
   assert.is(choose({ workFactor: 3 }, 8), undefined);
+});
+
+test('single host: a slow link is worth using only for larger data, and noise on a fast one changes nothing', () => {
+  const choose = (model: typeof boosting, data: object, roundTripMs: number) =>
+    model.choosePartitions!(data as never, {}, { size: 2, roundTripMs });
+  for (const [model, medium, large] of [
+    [boosting, dense(2.2e6, 28), dense(1e8, 28)],
+    [lda, corpus(2e6), corpus(1e8)],
+    [logistic, sparse(1e7, 1e4), sparse(2e8, 1e4)],
+  ] as const) {
+    const alone = [0.05, 0.9, 50].map((ms) => choose(model as never, medium, ms) === 1);
+    assert.equal(alone, [false, false, true], model.name);
+    assert.is.not(choose(model as never, large, 50), 1, model.name);
+  }
 });
 
 for (const [name, model, data, options, expected] of [
@@ -89,7 +103,11 @@ for (const [name, model, data, options, expected] of [
 ] as const) {
   test(`single host: ${model.name} on ${name} ${expected === 1 ? 'trains alone' : 'is distributed'}`, () => {
     for (const hosts of [2, 4, 8])
-      assert.is(model.choosePartitions!(data as never, options, hosts), expected, `${hosts} hosts`);
+      assert.is(
+        model.choosePartitions!(data as never, options, { size: hosts }),
+        expected,
+        `${hosts} hosts`,
+      );
   });
 }
 

@@ -38,7 +38,7 @@ async function chooseByEstimate(read: FirstRead, estimate: PreviewedSize) {
   const { job, model, world, resumed } = read;
   const data = { ...estimate, blocks: [] } as Dataset;
   // An estimate has no column names, for example. Only the real data can show that the options do not fit it.
-  if (attempt(() => model.choosePartitions?.(data as never, job.options, world.size)) === undefined)
+  if (attempt(() => model.choosePartitions?.(data as never, job.options, world)) === undefined)
     return undefined;
   const estimateUnread = () => estimateTestBytes(read, estimate);
   return chooseForHosts(read, { loaded: { data, test: undefined }, resumed, estimateUnread });

@@ -1,5 +1,6 @@
 // Fixes the number of partitions of a job, which depends on the size of the data. With one, rank 0 trains alone.
 // first-read.ts anticipates this choice. Where it could not, hosts that hold the wrong rows read the data again.
+import type { LinkedHosts } from '../../base/link.ts';
 import { splitRange } from '../../base/ranges.ts';
 import { hostPartitionRange, type World } from '../../base/world.ts';
 import { collective } from '../../base/collective.ts';
@@ -65,16 +66,16 @@ type Loaded = {
 export async function chooseForHosts(training: Training, state: Loaded) {
   const { loaded, resumed } = state;
   const { job, model, world } = training;
-  const askModel = (hosts: number) => {
+  const askModel = (hosts: LinkedHosts) => {
     const count = model.choosePartitions?.(loaded.data as never, job.options, hosts);
     const isUsable =
       count !== undefined && (resumed === undefined || matchesCheckpoint(resumed, count));
     return isUsable ? count : undefined;
   };
-  let count = askModel(world.size);
+  let count = askModel(world);
   if (count === 1 && !(await fitsFirstHost(training, state))) {
     // All hosts train after all. The partitions of one host give its bits.
-    count = askModel(1);
+    count = askModel({ size: 1 });
     if (count === 1) return undefined;
   }
   return count;

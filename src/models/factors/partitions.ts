@@ -1,4 +1,5 @@
 // The partitions of PCA and NMF. Each partition clears and adds a matrix in every product, so wide data gets fewer.
+import type { LinkedHosts } from '../../base/link.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../core/model.ts';
@@ -12,7 +13,7 @@ const countPartitions = (data: Samples) => countSumPartitions(data, 8);
 export const chooseFactorPartitions = (
   data: Samples,
   options: Readonly<Record<string, unknown>>,
-  hosts: number,
+  hosts: LinkedHosts,
 ) => chooseRowPartitions(data, options, hosts) ?? countPartitions(data);
 
 export const resolvePartitions = (

@@ -6,6 +6,7 @@
 // error e in standard deviations of y; for an autoencoder the mean over all columns. Training by mini-batches
 // (program.ts) has no certificate of convergence; held-out rows decide which pass was the best. A warm start
 // continues with the model's weights and scales (resolve.ts limits the update), and never returns a worse model.
+import type { LinkedHosts } from '../../base/link.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import { throwConfigError, SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
@@ -310,11 +311,11 @@ export function findEarlyStoppingOption({
 
 /** For `choosePartitions`. A step is an epoch. */
 export function chooseNetPartitions(
-  { data, hosts }: { readonly data: Samples; readonly hosts: number },
+  { data, hosts }: { readonly data: Samples; readonly hosts: LinkedHosts },
   options: NetOptionValues,
   design: NetDesign,
 ): 1 | undefined {
-  if (hosts === 1) return undefined;
+  if (hosts.size === 1) return undefined;
   const net = netFromFacts(deriveShapeFacts(data, options, design.shape));
   // AdaRevision sends every mini-batch. A sparse first layer is charged alike: a batch touches few of the weights sent.
   const sendsBatches = net.sparse || options.optimizer === 'adarevision';
@@ -324,6 +325,7 @@ export function chooseNetPartitions(
     computeNs: estimateStepNs(net, data.rows),
     // Each exchange is a barrier that waits for the slowest host.
     roundTrips: 50 * exchanges,
+    linkTrips: exchanges,
     bytes: 4 * exchanges * sumBy(net.layers, ({ inputs, units }) => inputs * units),
   });
 }

@@ -33,7 +33,9 @@ const [names, held] = [writeFewRatings('names.csv'), writeFewRatings('held.csv')
 
 test('rank 0 trains sgd alone if many items have few ratings each', () => {
   const choose = (count: number, items: number, options = {}, hosts = 2) =>
-    mf.choosePartitions!({ kind: 'ratings', count, users: 1000, items } as never, options, hosts);
+    mf.choosePartitions!({ kind: 'ratings', count, users: 1000, items } as never, options, {
+      size: hosts,
+    });
   assert.is(choose(1e6, 200_000), 1);
   assert.is(choose(1e6, 200_000, {}, 1), undefined);
   assert.is(choose(1e6, 200_000, { solver: 'als' }), undefined);

@@ -87,7 +87,7 @@ test('lasso: a large support is bit-identical from disk and after any checkpoint
 test('lasso: rank 0 trains alone on small data, and for a path on short columns', () => {
   const count = (options: object, nonzeros: number, hosts = 2) => {
     const sizes = { kind: 'samples', storage: 'csr', rows: 1e6, columns: 1e6, nonzeros };
-    return lasso.choosePartitions!(sizes as Samples, { ...options }, hosts);
+    return lasso.choosePartitions!(sizes as Samples, { ...options }, { size: hosts });
   };
   assert.is(count({ path: 20 }, 1e7), 1);
   assert.is(count({ cv: 5 }, 2e7), 1);

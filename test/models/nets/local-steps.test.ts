@@ -137,7 +137,7 @@ test('local steps: rank 0 trains alone where more hosts would be slower', () => 
     classes: ['a', 'b'],
   };
   const choose = (data: object, options = {}, hosts = 2) =>
-    dnn.choosePartitions?.({ ...mnist, ...data } as unknown as Samples, options, hosts);
+    dnn.choosePartitions?.({ ...mnist, ...data } as unknown as Samples, options, { size: hosts });
   assert.is(choose({}), undefined);
   assert.is(choose({ rows: 2000 }), 1);
   assert.is(choose({ rows: 2000 }, {}, 1), undefined);

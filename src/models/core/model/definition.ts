@@ -1,4 +1,5 @@
 // What a model declares to `defineModel` (../define.ts). Its methods get typed options.
+import type { LinkedHosts } from '../../../base/link.ts';
 import type { Message } from '../../../base/message.ts';
 import type { DataSize } from '../../../base/world.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
@@ -71,7 +72,7 @@ type OwnMembers<Kind, O extends OptionTable, Data extends Dataset, Facts extends
   /** Replaces `evaluate` for the test data after training. `false`: `train` evaluates the test data itself. */
   readonly test?: StrictMethod<Model<Data, Facts>['evaluate']> | false;
   countPartitions?(size: DataSize, options: OptionValues<O>): number | undefined;
-  choosePartitions?(data: Data, options: OptionValues<O>, hosts: number): number | undefined;
+  choosePartitions?(data: Data, options: OptionValues<O>, hosts: LinkedHosts): number | undefined;
   findSingleHostOption?(options: OptionValues<O>): Message | undefined;
   mustNotSpill?(options: OptionValues<O>): Message | undefined;
   needs?(sizes: SizeEstimate<Data>, options: OptionValues<O>): number;

@@ -1,4 +1,5 @@
 // How a model's training is divided among partitions and hosts.
+import type { LinkedHosts } from '../../../base/link.ts';
 import type { Message } from '../../../base/message.ts';
 import type { DataSize } from '../../../base/world.ts';
 import type { Policy } from '../../../engine/supervisor/host.ts';
@@ -24,7 +25,7 @@ export type Distribution<Data, Facts extends AnyFacts> = {
    * Overrides `countPartitions` on several hosts, unless undefined. With 1, rank 0 trains alone if it has the memory
    * (src/jobs/read/partition-count.ts).
    */
-  choosePartitions?(data: Data, options: ModelOptions, hosts: number): number | undefined;
+  choosePartitions?(data: Data, options: ModelOptions, hosts: LinkedHosts): number | undefined;
   /** The option, if any, that needs all rows on one host. Rank 0 then trains alone, whatever the size of the data. */
   findSingleHostOption?(options: ModelOptions): Message | undefined;
   /** True if hosts should load one partition per worker, unless the run is bulk-synchronous or checkpointed. */

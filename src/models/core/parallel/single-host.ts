@@ -2,7 +2,8 @@
 //
 //   alone if   steps × (communication − computation saved by the other hosts) > reading the data again
 //
-// Costs come from sizes, never from measured times, so that all hosts and all runs decide alike.
+// Costs come from sizes, and from the round trip that the hosts have agreed on. So all of them decide alike.
+import { estimateMs, fastLink, type LinkedHosts } from '../../../base/link.ts';
 import type { Corpus, Dataset, Samples } from '../../../engine/dataset/dataset.ts';
 import { countEntries } from '../train/run.ts';
 
@@ -11,34 +12,36 @@ export type StepCost = {
   readonly steps: number;
   /** Time of a step on one thread. */
   readonly computeNs: number;
-  /** A step's waits for other hosts, in network round trips. */
+  /** A step's waits for other hosts and their threads, in round trips of a fast link. */
   readonly roundTrips: number;
+  /** Those of them that are spent on the link, and so grow with its delay. Default: all. */
+  readonly linkTrips?: number;
   /** Bytes that each of two hosts sends in a step. */
   readonly bytes: number;
   /** Computation of the distributed method over that of the single-host method. Default: 1. */
   readonly workFactor?: number;
 };
 
-/** A link of 1 Gbit/s. A round trip includes waking the threads at both ends. */
-const network = { roundTripNs: 500_000, byteNs: 8 } as const;
 const reload = { fixedNs: 50e6, entryNs: 20 } as const;
 
 /** 1 partition if rank 0 is faster alone; otherwise undefined. */
-export function preferSingleHost(data: Dataset, hosts: number, cost: StepCost): 1 | undefined {
-  const { steps, computeNs, roundTrips, bytes, workFactor = 1 } = cost;
-  const sentBytes = 2 * (1 - 1 / hosts) * bytes;
-  const communicationNs = roundTrips * network.roundTripNs + sentBytes * network.byteNs;
-  const savedNs = computeNs * (1 - workFactor / hosts);
+export function preferSingleHost(data: Dataset, hosts: LinkedHosts, cost: StepCost): 1 | undefined {
+  const { steps, computeNs, roundTrips, linkTrips = roundTrips, bytes, workFactor = 1 } = cost;
+  const sentBytes = 2 * (1 - 1 / hosts.size) * bytes;
+  const linkMs = estimateMs(hosts, { hops: 2 * linkTrips, bytes: sentBytes });
+  const communicationNs = 1e6 * (roundTrips * fastLink.roundTripMs + linkMs);
+  const savedNs = computeNs * (1 - workFactor / hosts.size);
   const reloadNs = reload.fixedNs + reload.entryNs * countEntries(data);
-  return hosts > 1 && steps * (communicationNs - savedNs) > reloadNs ? 1 : undefined;
+  return hosts.size > 1 && steps * (communicationNs - savedNs) > reloadNs ? 1 : undefined;
 }
 
 /** For topic models. A step is an epoch of 16 strata, whose sparse counts take negligible bandwidth. */
-export const chooseCorpusPartitions = (data: Corpus, _: unknown, hosts: number) =>
+export const chooseCorpusPartitions = (data: Corpus, _: unknown, hosts: LinkedHosts) =>
   preferSingleHost(data, hosts, {
     steps: 100,
     computeNs: 100 * data.tokens,
     roundTrips: 32,
+    linkTrips: 1 + hosts.size,
     bytes: 0,
   });
 
@@ -49,7 +52,7 @@ export const chooseCorpusPartitions = (data: Corpus, _: unknown, hosts: number) 
 export function chooseRowPartitions(
   data: Samples,
   { batchSize }: Readonly<Record<string, unknown>>,
-  hosts: number,
+  hosts: LinkedHosts,
 ) {
   const batches =
     typeof batchSize === 'number' && batchSize > 0 ? Math.ceil(data.rows / batchSize) : 1;

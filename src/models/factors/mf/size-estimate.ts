@@ -1,6 +1,7 @@
 // Memory and disk space of a training, computed from the sizes of its ratings. `choose` in
 // src/jobs/memory/training.ts uses them to decide where the ratings are stored. The same sizes decide whether several
 // hosts are worth their traffic.
+import type { LinkedHosts } from '../../../base/link.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { overAllocation } from '../../../engine/dataset/rows/buffer-pool.ts';
 import type { AnyProgram, Setup } from '../../../engine/program/program.ts';
@@ -83,8 +84,12 @@ export function estimateMfMemory(
 }
 
 /** For `choosePartitions`. An epoch of sgd rotates all item rows. */
-export function chooseMfPartitions(data: Ratings, modelOptions: MfOptionValues, hosts: number) {
-  if (hosts === 1) return undefined;
+export function chooseMfPartitions(
+  data: Ratings,
+  modelOptions: MfOptionValues,
+  hosts: LinkedHosts,
+) {
+  if (hosts.size === 1) return undefined;
   const { solver, options } = resolveConfig(data, modelOptions);
   if (solver !== 'sgd') return undefined;
   const { rowBytes } = mfShape({ data, options });
@@ -92,6 +97,7 @@ export function chooseMfPartitions(data: Ratings, modelOptions: MfOptionValues, 
     steps: 20,
     computeNs: (data.count * rowBytes) / 3,
     roundTrips: 1,
+    linkTrips: 1 + hosts.size,
     bytes: data.items * rowBytes,
   });
 }

@@ -7,6 +7,7 @@
 //               ratio for the unscaled labels
 //   solver      ../solvers/working-set/program.ts; lasso is α = 1. Other losses of elastic-net: ../general/train.ts
 //   warm start  the coefficients, for one λ; a path begins at its first λ, where all are 0
+import type { LinkedHosts } from '../../../base/link.ts';
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import { msg, type Message } from '../../../base/message.ts';
 import { defaultPartitionCount, type World } from '../../../base/world.ts';
@@ -427,14 +428,15 @@ function mustNotSpill(values: LassoValues & { readonly loss?: string }): Message
 function choosePartitions(
   data: Samples,
   values: LassoValues & { readonly loss?: string },
-  hosts: number,
+  hosts: LinkedHosts,
 ): number | undefined {
   const { path, cv, updates, loss = 'squared_error' } = applyDefaultFolds(values, data);
-  if (hosts === 1 || updates !== 'joint' || loss !== 'squared_error') return undefined;
+  if (hosts.size === 1 || updates !== 'joint' || loss !== 'squared_error') return undefined;
   return preferSingleHost(data, hosts, {
     steps: 10 * Math.max(1, path) * (1 + cv),
     computeNs: 4 * countEntries(data),
     roundTrips: 30,
+    linkTrips: 6,
     bytes: 8 * data.columns,
   });
 }

@@ -1,4 +1,5 @@
 // How several hosts divide the training of a linear model.
+import type { LinkedHosts } from '../../../base/link.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { countSmallPartitions } from '../../core/parallel/small-data.ts';
@@ -20,7 +21,7 @@ function isMemoryBound(data: Samples, { loss, l1Ratio }: Objective): boolean {
 export function chooseLinearPartitions(
   data: Samples,
   objective: Objective,
-  hosts: number,
+  hosts: LinkedHosts,
 ): number | undefined {
   if (isMemoryBound(data, objective)) return undefined;
   const { loss } = objective;

@@ -124,6 +124,7 @@ export function estimateRoundCost(data: Samples, values: number, shape: TreeShap
     steps: 100,
     computeNs: outputs * estimateFillNs(data.rows, values, shape),
     roundTrips: 7 * Math.min(shape.maxDepth, shape.leaves),
+    linkTrips: 1 + Math.min(shape.maxDepth, shape.leaves),
     bytes: 5 * outputs * cells,
   };
 }
