@@ -4,7 +4,7 @@ import { captureData } from '../inputs/capture-input.ts';
 import type { FitOptions } from './estimator.ts';
 import { withRowList } from '../inputs/row-list.ts';
 import { splitSignal } from '../options/abort-options.ts';
-import { passSignal } from '../fitted/library-model.ts';
+import { callWithMetadata } from '../inputs/row-metadata.ts';
 
 /** What `predict` would return for the training rows, of the models that know it. */
 export const trainingLabels = new WeakMap<object, number[]>();
@@ -26,9 +26,6 @@ export const fitAndApply =
         const model = await fit(rows as never, y, call);
         if (method === 'predict' && trainingLabels.has(model)) return trainingLabels.get(model)!;
         if (trainingCodes.has(model)) return trainingCodes.get(model)!(signal);
-        return (model as Record<typeof method, (...args: unknown[]) => Promise<object>>)[method](
-          rows,
-          ...passSignal(model, signal),
-        );
+        return callWithMetadata<object>([model, method], [rows], { signal });
       });
     });

@@ -1,7 +1,5 @@
 // Pipelines, scorers and searches also call models of the user's, whose methods may have other parameters.
 import { hasEstimator } from './fitted-params.ts';
-import { throwIfAborted } from '../../../base/abort.ts';
-import type { AbortOptions } from '../options/abort-options.ts';
 import { findFitted, type Fitted } from './fitted.ts';
 import type { MarginOptions } from '../inputs/row-values.ts';
 import { omitUndefined } from '../../../base/optional-fields.ts';
@@ -37,11 +35,4 @@ export function findOffsetColumns(model: object): MarginOptions {
   const all = [fitted && listOffsetColumns(fitted), ...layers.map(({ columns }) => columns)];
   const { baseMargin, exposure } = Object.assign({}, ...all) as MarginOptions;
   return omitUndefined({ baseMargin, exposure });
-}
-
-/** The last argument for a method of `model`; none for a user's model, which is not called once the signal has fired. @throws ERR_ABORTED */
-export function passSignal(model: object, signal: AbortSignal | undefined): [] | [AbortOptions] {
-  if (signal && isLibraryModel(model)) return [{ signal }];
-  throwIfAborted(signal);
-  return [];
 }

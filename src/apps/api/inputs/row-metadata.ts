@@ -116,10 +116,8 @@ export function* readMetadata(
 /** The offsets of a prediction as lists: those of the call, or else of `columns`. A row without an exposure gets a rate. */
 export function* readOffsets(X: unknown, columns: MarginOptions, call?: MarginOptions) {
   const { exposure: name, ...others } = pickColumns(X, columns);
-  const cells = name && (yield* readValues(X as Data, name, 'exposure'));
-  const exposure = cells
-    ? cells.map((cell) => (toNumber(cell) > 0 ? toNumber(cell) : 1))
-    : undefined;
+  const cells = name ? yield* readValues(X as Data, name, 'exposure') : undefined;
+  const exposure = cells?.map((cell) => (toNumber(cell) > 0 ? toNumber(cell) : 1));
   return yield* readMetadata(X, { ...others, exposure, ...pickMetadata(call, isOffset) });
 }
 
@@ -178,10 +176,11 @@ export async function callWithMetadata<T>(
 ): Promise<T> {
   const options: Record<string, unknown> = omitUndefined(given);
   const call = (last: object) =>
-    (Reflect.get(part, name) as (...args: unknown[]) => Promise<T>).apply(
+    Reflect.apply(
+      Reflect.get(part, name),
       part,
-      Object.keys(last).length > 0 ? [...data, last] : [...data],
-    );
+      Object.keys(last).length > 0 ? [...data, last] : data,
+    ) as Promise<T>;
   const info = estimatorInfos.get(part);
   if (info ?? isLibraryModel(part)) {
     // The metadata also serves the wrapper's other parts, or its scores.

@@ -97,15 +97,10 @@ export const lacksColumn = (X: unknown, name: unknown): boolean =>
 /** @throws ERR_CONFIG if a transformer has changed the number of rows, and they have lists of metadata */
 export function checkRowsKept(output: unknown, metadata: MetadataOptions): void {
   if (!Array.isArray(output) && !isDataTable(output) && !isNumbers(output)) return;
-  const lists = Object.values<unknown>(metadata).filter(
-    (list) => isList(list) || isFlatMatrix(list),
-  );
-  if (
-    lists.every(
-      (list) => (isFlatMatrix(list) ? list.shape[0] : list.length) === countRows(output as Data),
-    )
-  )
-    return;
+  const count = (list: unknown) =>
+    isFlatMatrix(list) ? list.shape[0] : isList(list) && list.length;
+  const expected = [false, countRows(output as Data)];
+  if (Object.values(metadata).every((list) => expected.includes(count(list)))) return;
   const rule =
     'a step of the pipeline changes the number of rows, so their weights, groups and times no longer match them';
   throwConfigError(`${rule}: filter or resample the rows before the pipeline`);

@@ -47,12 +47,7 @@ import {
   checkSignal,
   type AbortOptions,
 } from '../options/abort-options.ts';
-import {
-  passSignal,
-  isLibraryModel,
-  findOffsetColumns,
-  unwrapSearch,
-} from '../fitted/library-model.ts';
+import { isLibraryModel, findOffsetColumns, unwrapSearch } from '../fitted/library-model.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import { toPath } from '../options/paths.ts';
@@ -93,11 +88,11 @@ export const readLabelColumn = (X: unknown, name: string) =>
 
 /** Applies a fitted step. No user's code sees what a step of the library returns, so the next one need not copy it. */
 export async function applyStep(
-  step: { transform(X: never, options?: AbortOptions): Promise<unknown> },
+  step: object,
   X: unknown,
   { signal, next }: AbortOptions & { readonly next: object },
 ): Promise<unknown> {
-  const output = await step.transform(X as never, ...passSignal(step, signal));
+  const output = await callWithMetadata([step, 'transform'], [X], { signal });
   if (findFitted(step) && (isLibraryModel(next) || estimatorInfos.has(next)))
     markCaptured(output as object);
   return keepSplitPart(X, output);

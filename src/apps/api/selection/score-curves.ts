@@ -48,15 +48,7 @@ function skipPoint({ cv, isSubset }: Point, error: unknown) {
 
 /** Cross-validates each of the points that `plan` derives from the folds. */
 function scorePoints(
-  {
-    model: given,
-    X,
-    y,
-  }: {
-    readonly model: AnyEstimator;
-    readonly X: AnyData;
-    readonly y: string | LabelList | undefined;
-  },
+  { model: given, X, y }: { model: AnyEstimator; X: AnyData; y: string | LabelList | undefined },
   options: CrossValScoreOptions,
   plan: Plan,
 ): Promise<CurveScores> {
