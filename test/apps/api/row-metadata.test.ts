@@ -61,9 +61,11 @@ test("a user's fit that ignores its metadata gets a warning for weights, and is 
   const [X, y] = [upTo(8).map((id) => ({ id })), upTo(8).map((id) => id + 1)];
   const validate = (call: object) =>
     P.crossValidate(createSpy(() => ({})) as never, X, y, { cv: 2, ...call });
-  const warned = new Promise<Error>((resolve) => process.once('warning', resolve));
+  const warnings: string[] = [];
+  process.once('warning', ({ message }) => warnings.push(message));
   await validate({ sampleWeight: y });
-  assert.match((await warned).message, 'your own fit ignores the sample weights');
+  await new Promise(setImmediate);
+  assert.match(warnings.join(), 'your own fit ignores the sample weights');
   assert.match(await captureRefusal(() => validate({ exposure: y })), 'ignores exposure');
 });
 
