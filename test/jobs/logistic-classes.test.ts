@@ -91,7 +91,7 @@ test('an option of the binary solver is refused, and a saved model keeps its kin
       `--${option.split(' ')[0]} needs two classes and the binary solver, but the labels have 3`,
     ]),
     [`${two} --warm-start ${softmax.path} --path 3`, 'but the saved model is mlr'],
-    [`${many} --warm-start ${binary.path}`, 'the saved model is for two classes'],
+    [`${many} --warm-start ${binary.path}`, 'cannot add classes'],
   ];
   for (const [line, message] of cases) {
     const { code, out, err } = await run('logistic', line);

@@ -108,7 +108,9 @@ for (const [name, place, options, trials] of cases) {
       assert.equal(first.trials, trials);
       assert.not.equal(replayed.options, {});
       const again = await fit(host, replay(job, replayed), { replayed });
-      assert.equal([again.trials, again.settings.options, again.hash], [[], {}, first.hash]);
+      // A value with a unit is reported again, converted.
+      const chosen = Object.values(again.settings.options).filter(({ unit }) => unit === undefined);
+      assert.equal([again.trials, chosen, again.hash], [[], [], first.hash]);
     }));
 }
 

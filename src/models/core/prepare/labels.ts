@@ -63,7 +63,7 @@ export function requireTwoClasses(model: string, data: Samples): void {
   requireClasses(model, data);
   if (classes.length === 2) return;
   const rule = `the saved model is for two classes, but the labels have ${classes.length}`;
-  const remedy = describeSimilarLabels(classes) ?? msg`train from scratch, without --warm-start`;
+  const remedy = describeSimilarLabels(classes) ?? msg`train from scratch, without --settings`;
   throw new SystemError('ERR_DATA', msg`${rule}\n${remedy}`);
 }
 
