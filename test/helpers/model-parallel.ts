@@ -22,7 +22,15 @@ export const withProgramFiles = (
 
 /** Trains three epochs on one thread and on three hosts, and resumes on other hosts. Returns the result. */
 export async function assertSameEverywhere(line: string) {
-  const alone = await trainOnSite(parseTrainJob(line), { threads: [1] }, () => ({}));
+  const events: unknown[] = [];
+  const alone = await trainOnSite(parseTrainJob(line), { threads: [1] }, () => ({
+    onEvent: (event) => void events.push(event),
+    checkpointer: {
+      everyMs: Infinity,
+      begin: () => ({ resume: undefined, keep: () => undefined }),
+    },
+  }));
+  assert.not.match(JSON.stringify(events), 'checkpoints are not supported');
   const { done, states } = await takeAllCheckpoints(line, { threads: [1, 2, 1] });
   assert.is(states.length, 2);
   const results = [

@@ -35,3 +35,11 @@ export type PieceSizer = (state: Plain) => PieceSizes | undefined;
 
 /** The pieces that are checkpointed. `home` gives the worker whose host holds a piece between two passes. */
 export type ShardedState = { readonly sizes: PieceSizes; home(piece: number): number };
+
+// A registered symbol, since a user's module may import another copy of the library than the thread that runs it.
+const passesKey = Symbol.for('perpetuum.walksPasses');
+
+/** Marks a program that calls `walkPasses`, though only after some clocks of preparation. */
+export const withPasses: object = { [passesKey]: true };
+
+export const walksPasses = (program: object): boolean => passesKey in program;

@@ -1,5 +1,6 @@
 // What `defineCoordinates` and `defineRotation` share: the common part of their contexts, and the step from a scheduled
 // program to a custom model.
+import { withPasses } from '../../engine/program/pass-state.ts';
 import type { AnyProgram, Context } from '../../engine/program/program.ts';
 import { defaultProgramName, type CustomModel, type CustomProgram } from './define.ts';
 import { createScoringParts } from './scorer.ts';
@@ -41,6 +42,7 @@ export function toCustomProgram(
   const warnings = listUnusedFields(form, definition);
   return {
     ...program,
+    ...withPasses,
     name,
     // `walkPasses` ends the run on request.
     canStopEarly: false,

@@ -19,6 +19,7 @@ import {
 import { copyPieces, restorePieces } from './sharded.ts';
 import { createUserState } from './user-state.ts';
 import type { UserPasses } from '../../program/internals.ts';
+import { walksPasses } from '../../program/pass-state.ts';
 import type { PieceSizes, PieceSizer, Parts } from '../../program/pass-state.ts';
 
 /** Warns that checkpoints cannot save a user's program, and says what the program lacks. */
@@ -153,7 +154,7 @@ export function createCheckpointer(actor: ProgramActorContext) {
     userPasses: user && createUserPasses(actor, user, isEnabled),
     /** To be called after the first pull. */
     checkPasses(): void {
-      if (!isEnabled || inPasses) return;
+      if (!isEnabled || inPasses || walksPasses(actor.program)) return;
       warnNotSaved(actor, 'its schedule needs passes, by stepwise and walkPasses');
     },
     /** A requested end is delayed until the state of the current pass is taken. */
