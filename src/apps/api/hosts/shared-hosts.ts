@@ -67,19 +67,15 @@ function reportGarbage(bytes: number): void {
  * `cores`: thread budget of all fits together; predictions have a second one of equal size. `idleMs`: how long an
  * idle host is kept; it does not keep the process alive. `unusedBytes`: see planLayout.
  */
-export function createHostPool({
-  cores,
-  idleMs,
-  unusedBytes = 0,
-}: {
+type PoolOptions = {
   readonly cores: number;
   readonly idleMs: number;
   readonly unusedBytes?: number;
-}): HostPool {
+};
+
+function createHostCache({ cores, idleMs, unusedBytes = 0 }: PoolOptions) {
   const idle = new Map<Host, NodeJS.Timeout>();
   const leases = new WeakMap<Host, Lease>();
-  const inline = createInlinePool(idleMs);
-  const queues = { fit: createCoreQueue(cores), predict: createCoreQueue(cores) };
 
   const end = async (host: Host): Promise<void> => {
     clearTimeout(idle.get(host));
@@ -135,6 +131,14 @@ export function createHostPool({
     return { host: request.canFork ? { ...borrowed, fork } : borrowed, giveBack };
   };
 
+  return { lend, endIdle: () => Promise.all([...idle.keys()].map(end)) };
+}
+
+export function createHostPool(options: PoolOptions): HostPool {
+  const { cores, idleMs } = options;
+  const { lend, endIdle } = createHostCache(options);
+  const inline = createInlinePool(idleMs);
+  const queues = { fit: createCoreQueue(cores), predict: createCoreQueue(cores) };
   return {
     take(exits, request, signal) {
       const threads = Math.min(checkThreads(request.threads), request.share?.reserved ?? Infinity);
@@ -152,7 +156,7 @@ export function createHostPool({
     },
     async close() {
       await Promise.all([queues.fit.drained(), queues.predict.drained(), inline.close()]);
-      await Promise.all([...idle.keys()].map(end));
+      await endIdle();
     },
   };
 }
