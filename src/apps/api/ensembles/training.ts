@@ -316,7 +316,11 @@ export async function* iterateFolds(
   const needsAllFolds = new Set(heldOut).size < 2;
   if (typeof params.cv === 'object' && classes.length > 2) checkClassesKnown(folds.splits, targets);
   const isPrivate = members.every((one) => estimatorInfos.get(one.estimator)?.prefixes[0] === '');
-  const parts = members.map((member) => replaySettings(member, storesModels));
+  // The folds may differ in their rarer class.
+  const [positive] = Object.values(folds.settings);
+  const parts = members.map((one) =>
+    configurePart(replaySettings(one, storesModels), { positive }),
+  );
   const fitted = parts.filter((part) => !isFrozen(part));
   const fitFold = async (fold: number, own: AbortSignal | undefined): Promise<HeldOutFold> => {
     const { holdout, counts } = folds.splits[fold]!;
