@@ -37,7 +37,8 @@ import {
   reserveTestRows,
 } from '../evaluate/holdout-evaluation.ts';
 import { checkReplayedModel } from '../resolve/replay.ts';
-import { applyReplay, flattenInput, listUserNames, readReplaySource } from './replay-job.ts';
+import { applyReplay, flattenInput, listJobSources, readReplaySource } from './replay-job.ts';
+import { isFixed } from '../../models/core/settings/sources.ts';
 
 async function resolveModel(name: string): Promise<Trainable | Chooser> {
   if (name === 'auto') return (await import('../../models/auto/model.ts')).auto;
@@ -101,7 +102,7 @@ function restoreChosenColumns(input: TrainJob['input'], saved: TableOptions): Tr
 
 /** The job for a resumed training. Options that were not given keep the defaults of the original run. */
 function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined): TrainJob {
-  const { typed } = requestedJob;
+  const sources = listJobSources(requestedJob);
   const job = {
     ...requestedJob,
     ...(resumed?.warmStartPath !== undefined && { warmStart: resumed.warmStartPath }),
@@ -110,9 +111,8 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
       reading: resumed.upgrade.reading,
     }),
   };
-  // Library calls have no `typed` list, so every option with a value counts as given.
-  const isExplicit = (name: string) => typed?.includes(name) ?? job.options[name] !== undefined;
-  const inherited = Object.entries(resumed?.defaults ?? {}).filter(([name]) => !isExplicit(name));
+  const defaults = Object.entries(resumed?.defaults ?? {});
+  const inherited = defaults.filter(([name]) => !isFixed(sources, name));
   if (inherited.length === 0) return job;
   const options = { ...job.options, ...Object.fromEntries(inherited) } as TrainJob['options'];
   return { ...job, options };
@@ -226,7 +226,7 @@ export async function prepareJob(
   const { job: switched, model } = switchToVariant({ job: located, model: requested }, from?.model);
   const { job, inherited } = inheritOptions(switched, model, inherits ? from : undefined);
   await checkSpill(job, model);
-  const prepared = { job, model, from, inherited, userNames: listUserNames(requestedJob) };
+  const prepared = { job, model, from, inherited, sources: listJobSources(requestedJob) };
   const planned = planPartitions(world, { job, model }, onEvent);
   return { ...prepared, world: planned, resumed: resumed && { ...resumed, world: planned } };
 }
@@ -240,7 +240,7 @@ export type PreparedJob = Awaited<ReturnType<typeof prepareJob>> & {
 export async function finishLoading(
   host: JobHost,
   { hooks: allHooks, startMs }: LoadRequest,
-  { resumed, world, from, inherited, userNames, pooled, ...requested }: PreparedJob,
+  { resumed, world, from, inherited, sources, pooled, ...requested }: PreparedJob,
   given: TrainingData,
 ): Promise<LoadedTraining> {
   const read = resumed?.upgrade.keepsCounts ? { ...given, data: keepCounts(given.data) } : given;
@@ -298,7 +298,7 @@ export async function finishLoading(
     givenJob: job,
     job: updateJob(job, { ...resolved, model: chosen?.model.name ?? job.model }),
     model: resolved.model,
-    sources: { userNames, input: flattenInput(job), resolved: resolved.settings ?? {} },
+    sources: { options: sources, input: flattenInput(job), resolved: resolved.settings ?? {} },
     trials: resolved.trials,
     checkpoint: resolved.checkpoint,
     // The trials of auto count as training.

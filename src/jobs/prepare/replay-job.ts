@@ -36,7 +36,7 @@ export const flattenInput = ({ input, apart, wish }: TrainJob) => ({
 });
 
 /** Who has set the options of a job as it was requested. A job without a list of flags has no defaults among its options. */
-export function listUserNames(job: TrainJob): OptionSources {
+export function listJobSources(job: TrainJob): OptionSources {
   const written = addSources({}, job.typed ?? [], 'user');
   const others = omitUndefined({
     ...(!job.typed && !job.replay && job.options),
@@ -64,7 +64,7 @@ export const readReplaySource = (path: string, world: World, hooks: JobHooks) =>
 
 /** The job with the replayed settings. One for `auto` becomes one for `model`. @throws ERR_CONFIG */
 export function applyReplay(job: TrainJob, model: LooseModel, source: ReplaySource): TrainJob {
-  const sources = listUserNames(job);
+  const sources = listJobSources(job);
   const isAuto = job.model === 'auto';
   if (isAuto) checkReplayIsSingle(job.options);
   else checkReplayedModel(job.model, source.model);

@@ -12,7 +12,7 @@ import { isPiped } from '../memory/shortfall.ts';
 import { removeSpill } from '../read/spill.ts';
 import { readTrainingData, type TrainingData } from '../read/training-data.ts';
 import type { LoadedTraining } from '../save/train-result.ts';
-import { listUserNames } from './replay-job.ts';
+import { listJobSources } from './replay-job.ts';
 
 export function createTrainingRequest(
   {
@@ -84,7 +84,7 @@ export function createResolveContext(training: Training, read: TrainingData) {
     session,
     model,
     request: { ...createTrainingRequest(training, { ...read, from }), test: undefined },
-    sources: listUserNames(job),
+    sources: listJobSources(job),
     trialSite: { job },
     warnOfUnused: session.warn,
     template: job.replay?.template,

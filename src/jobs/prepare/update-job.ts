@@ -7,7 +7,7 @@ import {
   type SavedOptions,
 } from '../../models/core/warm-start/saved-options.ts';
 import type { TrainJob } from '../job.ts';
-import { listUserNames } from './replay-job.ts';
+import { listJobSources } from './replay-job.ts';
 
 /** A custom algorithm does not declare which of its options belong to one run, and so inherits none. @throws ERR_CONFIG */
 export function inheritOptions(
@@ -17,7 +17,7 @@ export function inheritOptions(
 ): { readonly job: TrainJob; readonly inherited: ModelOptions } {
   if (job.warmStart === undefined || isProgramPath(job.model)) return { job, inherited: {} };
   const inherited = from
-    ? listInheritedOptions(model, from, { options: job.options, sources: listUserNames(job) })
+    ? listInheritedOptions(model, from, { options: job.options, sources: listJobSources(job) })
     : {};
   // An empty text turns an option off.
   const options = Object.entries({ ...job.options, ...inherited }).filter(

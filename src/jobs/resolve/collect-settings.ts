@@ -56,7 +56,7 @@ const columnLists = ['columns', 'drop', 'text', 'tags', 'categorical', 'numeric'
 /** Where the values of a training came from. Names are those of programs. */
 export type SettingSources = {
   /** Who has set the options of the model and of the input. */
-  readonly userNames: OptionSources;
+  readonly options: OptionSources;
   /** The options about the input, the user's and the replayed ones, in one flat record. */
   readonly input: Readonly<Record<string, unknown>>;
   /** What this stage has chosen. */
@@ -122,12 +122,12 @@ function describeColumns(
 /** Settings for the values that are defined. `otherwise`: the source of those that the user has not set. */
 function describeValues(
   values: object,
-  { userNames }: SettingSources,
+  { options }: SettingSources,
   otherwise: (name: string) => Omit<Setting, 'value'>,
 ): SettingMap {
   const described = Object.entries(values).flatMap(([key, value]: [string, unknown]) => {
     const name = camelCase(key);
-    const source = isSetByUser(userNames, name) ? { source: 'user' } : otherwise(name);
+    const source = isSetByUser(options, name) ? { source: 'user' } : otherwise(name);
     return value === undefined ? [] : [[name, { value: toOptionText(value), ...source }] as const];
   });
   return Object.fromEntries(described) as SettingMap;

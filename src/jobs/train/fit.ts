@@ -47,7 +47,7 @@ export async function trainModel(fit: Fit): Promise<TrainOutcome> {
     upgraded as TrainRequest<never>,
   );
   const solved = await requireFinite(model.options, request.options, training);
-  const outcome = isSetByUser(sources.userNames, 'tol') ? solved : acceptRounding(solved);
+  const outcome = isSetByUser(sources.options, 'tol') ? solved : acceptRounding(solved);
   const { data } = request;
   if (data.kind === 'samples') {
     const samples = { ...request, data, test: undefined, validation: undefined };

@@ -143,7 +143,7 @@ export async function trainInMemory(exits: ExitStack, resolved: ResolvedFit<Load
     model,
     request,
     sources: {
-      userNames: sources,
+      options: sources,
       input: { ...params, ...params.table },
       resolved: resolved.settings ?? {},
     },

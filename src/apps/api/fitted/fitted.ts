@@ -2,7 +2,7 @@
 // save it. The command line reads and writes the same folders.
 import { isFloat32Array } from '../../../base/built-ins.ts';
 import { readCardOptions } from '../../../models/store/card.ts';
-import { SystemError } from '../../../base/errors.ts';
+import { applyWording, SystemError } from '../../../base/errors.ts';
 import { toOptionText } from '../../../base/option-text.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { tensorSize, type TensorValues } from '../../../models/store/tensors.ts';
@@ -32,10 +32,9 @@ import { copyTensorInSteps } from '../../../models/store/windows.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
 import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
-import { withCallbacks } from '../hosts/callbacks.ts';
 import { runOnSharedHost, type FitOptions, listWarnings } from '../estimators/estimator.ts';
 import type { TrainingHistory } from '../estimators/history.ts';
-import { formatForLibrary } from '../options/option-names.ts';
+import { formatForLibrary, libraryWording } from '../options/option-names.ts';
 import { warnOnce } from '../options/resolve-options.ts';
 import { toStoredParams, type GivenParams } from '../options/saved-params.ts';
 import type { LoadedSamples } from '../../../data/load/sample-options.ts';
@@ -345,7 +344,9 @@ export async function saveFitted(
     withModelOnHost({ fitted, options: addSignal({}, signal) }, ({ host }, trained) =>
       saveModel(directory, host.arena, trained, { ...createModelCard(fitted), signal }),
     );
-  await withCallbacks(undefined, () => withReservedFolder(directory, save));
+  await withReservedFolder(directory, save).catch((thrown: unknown) => {
+    throw applyWording(thrown, libraryWording);
+  });
 }
 
 /** The files of a saved model, in memory. */

@@ -5,7 +5,7 @@ import { applyWording, SystemError } from '../../../base/errors.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { libraryWording } from '../options/option-names.ts';
 import { onAbort, createAbortError } from '../../../base/abort.ts';
-import { withExitStack, type ExitStack } from '../../../base/exit-stack.ts';
+import type { ExitStack } from '../../../base/exit-stack.ts';
 
 /** Calls a user callback, and catches its errors. */
 export type SafeCall = (callback: () => unknown) => void;
@@ -56,16 +56,6 @@ export function guardCallbacks(
   });
   return { signal: stop.signal, call };
 }
-
-export const withCallbacks = <T>(
-  signal: AbortSignal | undefined,
-  body: (signal: AbortSignal, call: SafeCall) => Promise<T>,
-  wording = libraryWording,
-): Promise<T> =>
-  withExitStack((exits) => {
-    const guard = guardCallbacks(exits, signal, wording);
-    return body(guard.signal, guard.call);
-  });
 
 /** Calls a callback of the options, if they have it, as their method. @throws ERR_CONFIG if it is no function */
 export function callOption<Name extends string, Argument>(

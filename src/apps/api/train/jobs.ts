@@ -16,7 +16,7 @@ import { trainJob } from '../../../jobs/train/train.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { configError, exitCodeOf, toFault } from '../../../base/errors.ts';
 import { importsUserCode } from '../../../base/program-path.ts';
-import { callOption, withCallbacks, type SafeCall } from '../hosts/callbacks.ts';
+import { callOption, guardCallbacks } from '../hosts/callbacks.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { createLibraryWording } from '../options/option-names.ts';
@@ -28,7 +28,7 @@ import { resolveTrainOptions } from './train-option-keys.ts';
 import type { TrainResult } from '../results.ts';
 import { readAbortOptions, addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { toPath } from '../options/paths.ts';
-import { withExitStack } from '../../../base/exit-stack.ts';
+import { withExitStack, type ExitStack } from '../../../base/exit-stack.ts';
 
 type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
 
@@ -110,7 +110,8 @@ async function launchTraining(request: TrainCallOptions, run: Run): Promise<Trai
  */
 export async function train(options: TrainCallOptions): Promise<TrainResult> {
   const request = resolveTrainOptions(options);
-  const runTraining = async (signal: AbortSignal, call: SafeCall) => {
+  const runTraining = async (exits: ExitStack) => {
+    const { signal, call } = guardCallbacks(exits, request.signal, wording);
     const onEvent = (event: JobEvent) => {
       emitProcessWarning(event);
       call(() => callOption(options, 'onEvent', formatEvent(event, wording)));
@@ -127,7 +128,7 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
     if (result.stoppedEarly === undefined) warnIfUnconverged(request.model, result);
     return result;
   };
-  return withCallerStack(() => withCallbacks(request.signal, runTraining, wording));
+  return withCallerStack(() => withExitStack(runTraining));
 }
 
 /**

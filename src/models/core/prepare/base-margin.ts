@@ -266,7 +266,7 @@ async function explainClassMargins(
   return changes;
 }
 
-export function withBaseMargins<M extends Model<Samples>>(model: M): M {
+export function withBaseMargins(model: Model<Samples>): Model<Samples> {
   const prepare = async (
     { host: { arena } }: Session,
     { facts: { baseMargin } }: TrainedModel,
@@ -279,7 +279,8 @@ export function withBaseMargins<M extends Model<Samples>>(model: M): M {
       shifts: baseMargin.shiftsLabels && margins,
     };
   };
-  const wrapped: Pick<Model<Samples>, 'train' | 'predict' | 'evaluate' | 'explain'> = {
+  return {
+    ...model,
     train: wrapTraining(model),
     async predict(session, trained, data, options) {
       const { rows, shifts } = await prepare(session, trained, data);
@@ -306,5 +307,4 @@ export function withBaseMargins<M extends Model<Samples>>(model: M): M {
       };
     },
   };
-  return { ...model, ...wrapped };
 }
