@@ -25,7 +25,7 @@ import type { JobHost } from '../../engine/supervisor/host.ts';
 import { readClassLabels } from '../../models/anywhere/labels.ts';
 import { createLabelMetadata, type AnyLabel } from './inputs/labels.ts';
 import {
-  runOnSharedHost,
+  takeSession,
   fitOptionKeys,
   predictionOptions,
   type FitOptions,
@@ -59,6 +59,10 @@ import type { RecommendOptions } from './estimators/mf.ts';
 import { checkCounts, type Recommendation } from './fitted/recommend-all.ts';
 import type { AnyId } from './inputs/rating-rows.ts';
 import { mapIdsToRows, buildIdLookups } from './inputs/ratings.ts';
+import { withExitStack } from '../../base/exit-stack.ts';
+import { whenReady } from './hosts/core-queue.ts';
+import { attempt } from '../../base/attempt.ts';
+import { isPromise } from '../../base/built-ins.ts';
 
 /** Options of `run`. */
 export type RunOptions = Omit<FitOptions, 'checkpoint' | 'settings'> & {
@@ -125,11 +129,15 @@ function withProgramHost<T>(
     ...(here && { threads: 1 }),
   };
   // Arrays are captured already. Row objects are read only when the job starts; a copy of many would take long.
-  const rows =
-    Array.isArray(input.data) && isShort(input.data) && options.copy !== false ? input : undefined;
-  return runOnSharedHost(job, hostOptions, rows, (_, session, snapshot) =>
-    body(here ? { ...session, host: createInlineHost(session, job) } : session, snapshot ?? input),
-  );
+  const hasRows = Array.isArray(input.data) && isShort(input.data) && options.copy !== false;
+  return withExitStack(async (exits) => {
+    const taken = takeSession(exits, job, hostOptions);
+    // Proxies, such as the reactive state of UI frameworks, cannot be cloned.
+    const rows = (hasRows && isPromise(taken) && attempt(() => structuredClone(input))) || input;
+    return whenReady(taken, (session) =>
+      body(here ? { ...session, host: createInlineHost(session, job) } : session, rows),
+    );
+  });
 }
 
 /**

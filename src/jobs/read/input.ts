@@ -20,7 +20,7 @@ import type { World } from '../../base/world.ts';
 import { joinMessages, type Message } from '../../base/message.ts';
 import type { Session, TrainedModel } from '../../models/core/model.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
-import { withSpillCleanupOnError } from './spill.ts';
+import { removeSpill } from './spill.ts';
 import { loadInferringLabels } from './infer-labels.ts';
 import { formatCount, formatRowCount } from '../../models/metrics/format.ts';
 import type { InputOptions, JobHooks } from '../job.ts';
@@ -337,11 +337,12 @@ async function readPair<Like extends object, T extends Dataset & Like>(
   if (test.length === 0) return { data: train, test: undefined };
   const spillPolicy = context.testSpillPolicy?.(train);
   const compared = { ...toTestContext(context), ...(spillPolicy && { spillPolicy }) };
-  const warn = (text: string) => context.hooks.onEvent({ kind: 'warning', text });
-  return {
-    data: train,
-    test: await withSpillCleanupOnError(train, warn, () => read(compared, test, train)),
-  };
+  try {
+    return { data: train, test: await read(compared, test, train) };
+  } catch (thrown) {
+    await removeSpill(train, (text) => context.hooks.onEvent({ kind: 'warning', text }));
+    throw thrown;
+  }
 }
 
 type TrainTestInput = {

@@ -29,17 +29,3 @@ export async function withSpillCleanup<T>(
     await removeSpill(data, warn);
   }
 }
-
-/** Runs `body`, and removes the data's spill files only if it fails. */
-export async function withSpillCleanupOnError<T>(
-  data: Dataset,
-  warn: Warn,
-  body: () => Promise<T>,
-): Promise<T> {
-  try {
-    return await body();
-  } catch (thrown) {
-    await removeSpill(data, warn);
-    throw thrown;
-  }
-}

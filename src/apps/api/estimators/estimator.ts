@@ -17,7 +17,6 @@ import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import type { Session } from '../../../models/core/model.ts';
 import type { Consistency } from '../../../engine/parameter-server/freshness.ts';
 import { defaultThreads, limitThreadsByMemory } from '../../../base/threads.ts';
-import type { JobHost } from '../../../engine/supervisor/host.ts';
 import { callOption, guardCallbacks } from '../hosts/callbacks.ts';
 import { findThreadShare } from '../hosts/thread-budget.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
@@ -27,7 +26,6 @@ import type { TableOptions } from '../../../data/load/sample-options.ts';
 import { emitWarning } from '../options/emit-warning.ts';
 import { toOptionKeys, type OptionKeys } from '../options/resolve-options.ts';
 import { withExitStack, type ExitStack } from '../../../base/exit-stack.ts';
-import { isPromise } from '../../../base/built-ins.ts';
 import { whenReady } from '../hosts/core-queue.ts';
 
 /** The common part of all fitted and loaded models. */
@@ -166,27 +164,11 @@ export function takeSession(
   }));
 }
 
-/** If the job has to wait, `data` is copied, so that the caller's later changes to its arrays do not affect it. */
-export const runOnSharedHost = <D, T>(
+export const runOnSharedHost = <T>(
   job: 'fit' | 'predict',
   options: HostOptions,
-  data: D,
-  body: (host: JobHost, session: Session, data: D) => Promise<T>,
-): Promise<T> =>
-  withExitStack(async (exits) => {
-    const taken = takeSession(exits, job, options);
-    const snapshot = isPromise(taken) ? tryClone(data) : data;
-    return whenReady(taken, (session) => body(session.host, session, snapshot));
-  });
-
-function tryClone<D>(data: D): D {
-  try {
-    return structuredClone(data);
-  } catch {
-    // Proxies, such as the reactive state of UI frameworks, cannot be cloned. They are read when the job starts.
-    return data;
-  }
-}
+  body: (session: Session) => Promise<T>,
+): Promise<T> => withExitStack(async (exits) => whenReady(takeSession(exits, job, options), body));
 
 /** Options of a model: its defaults, overridden by the caller's. @throws ERR_CONFIG for an invalid value */
 export function withDefaults(specs: readonly OptionSpec[], overrides: ModelOptions): ModelOptions {

@@ -362,7 +362,8 @@ async function fitMf(
   const options = resolveModelOptions(mf, params);
   checkLengths(arrays);
   const events = arrays.ratings === undefined;
-  return runOnSharedHost('fit', params, undefined, async (host, session) => {
+  return runOnSharedHost('fit', params, async (session) => {
+    const { host } = session;
     if (arrays.warning !== undefined) session.warn(arrays.warning);
     const mode = (options['implicit'] ?? events) === true ? 'sum' : 'mean';
     const saved = findWarmStart(params, mf.name);

@@ -232,12 +232,12 @@ export const withModelOnHost = <T, Facts extends AnyFacts = AnyFacts>(
   { fitted, options = {}, isLazy = false }: ModelCall<Facts>,
   body: (session: Session, trained: TrainedModel<Facts>) => Promise<T>,
 ): Promise<T> =>
-  runOnSharedHost('predict', options, undefined, async (host, session) =>
+  runOnSharedHost('predict', options, async (session) =>
     body(
       session,
       isLazy
-        ? createLazyModel(host, fitted)
-        : await runCooperatively(copyModelToHost(host, fitted), session.signal),
+        ? createLazyModel(session.host, fitted)
+        : await runCooperatively(copyModelToHost(session.host, fitted), session.signal),
     ),
   );
 
@@ -385,7 +385,7 @@ export function loadFitted(
   signal: AbortSignal | undefined,
   open: (directory: string, arena: Arena) => Promise<LoadedModel & { readonly model?: AnyModel }>,
 ): Promise<Fitted> {
-  return runOnSharedHost('predict', addSignal({}, signal), undefined, async (host) => {
+  return runOnSharedHost('predict', addSignal({}, signal), async ({ host }) => {
     const { trained, card, model: code } = await open(directory, host.arena);
     const contents = await runCooperatively(copyModelFromHost(host, trained), signal);
     return restoreFitted(contents, { name: directory, card }, code);

@@ -132,7 +132,7 @@ export async function readTable<R extends object = Row>(
   const paths = (await Promise.all(patterns.map(expandWildcard))).flat();
   const notes: Message[] = [];
   const onNote = ({ text, doubt }: LoadNote) => void (doubt && notes.push(text));
-  const contents = await runOnSharedHost('fit', options, undefined, (host, { signal }) =>
+  const contents = await runOnSharedHost('fit', options, ({ host, signal }) =>
     withRemote(paths, { signal }, (rename, hooks: Pick<JobHooks, 'signal' | 'remote'>) => {
       const names = paths.map((path) => rename(path));
       const reading = { ...options, ...hooks, sheet: options.sheet?.toString(), onNote };

@@ -155,7 +155,7 @@ export async function convert(
   const job = { command: 'convert', from: toPath(from, rule), to: toPath(to, rule) } as const;
   await guardJob(job);
   const { convertJob } = await import('../../../jobs/apply/convert.ts');
-  await runOnSharedHost('predict', options, undefined, (host, { signal }) => {
+  await runOnSharedHost('predict', options, ({ host, signal }) => {
     const hooks = { signal, onEvent: emitProcessWarning, makeHost: () => host };
     return convertJob(job, hooks, true);
   });
