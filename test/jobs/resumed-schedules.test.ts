@@ -126,6 +126,35 @@ test('a program that calls passed in its pull resumes with the next clock', () =
     },
   ));
 
+test('the steps of gather and sharded do not shift the random numbers', () =>
+  withProgram(
+    `pieces: () => ({ parts: 1 }),
+    push: (ctx) => ctx.prng.uniform(),
+    ...stepwise(function* (ctx) {
+      ctx.pieces('parts').make(0, 16);
+      yield* walkPasses(ctx, {
+        *begin() { return { pass: 0 }; },
+        *pass(state) {
+          const [drawn] = yield [0];
+          ctx.table('w').incColumns(0, [state.pass], [drawn + ctx.prng.uniform()]);
+          return ++state.pass === 3;
+        },
+        checkpoint: () => ({}),
+        *gather() { yield [0]; },
+        sharded: { sizes: { parts: [16] }, home: () => 0 },
+      });
+    })`,
+    async (line) => {
+      const undisturbed = await trainOnSite(parseTrainJob(line), { threads: [1] }, () => ({}));
+      const { done, states } = await takeAllCheckpoints(line, { threads: [1, 1] });
+      const resumed = await resumeTraining(line, { threads: [1, 1] }, states[0]);
+      assert.equal(
+        [done.modelHash, resumed.modelHash],
+        [undisturbed.modelHash, undisturbed.modelHash],
+      );
+    },
+  ));
+
 const counting = `...stepwise(function* (ctx) {
   yield* walkPasses(ctx, {
     *begin() { return { pass: 0 }; },

@@ -25,7 +25,7 @@ const skipClockKey = Symbol.for('perpetuum.skipClock');
 
 export const withSkipClock = (skip: () => void): object => ({ [skipClockKey]: skip });
 
-/** Ends the clock of a schedule that has done its work itself, and begins the next. Not for pipelines. */
+/** Ends the clock of a schedule that has done its work itself, and begins the next. Nothing may be in flight. */
 export const skipClock = (ctx: Context<unknown>): void =>
   (Reflect.get(ctx, skipClockKey) as () => void)();
 

@@ -3,7 +3,7 @@
 // with another number of threads, and still produce the same model.
 import { refuseRenamedFields } from '../../base/renamed-fields.ts';
 import type { PrngState } from '../../base/prng.ts';
-import { getUserPasses } from './internals.ts';
+import { getUserPasses, skipClock } from './internals.ts';
 import type { ScheduleContext } from './program.ts';
 import { waitFor, type StepState } from './steps.ts';
 import type { Plain, Parts, ShardedState } from './pass-state.ts';
@@ -60,8 +60,8 @@ export type Passes<Work, Answer, State> = {
   /** The sharded state to save: either fixed, or a function of the state. */
   readonly sharded?: ShardedState | ((state: State) => ShardedState | undefined);
   /**
-   * Called before saving, in a run on several hosts: shares the per-row parts that only their own hosts hold. Like
-   * `sharded`, this advances the clock. Use it only in schedules whose random numbers do not depend on the clock.
+   * Called before saving, in a run on several hosts: shares the per-row parts that only their own hosts hold. It has one
+   * clock after each pass. With more steps, `ctx.prng` would depend on when checkpoints are saved.
    */
   gather?(state: State): PassSteps<Work, Answer, unknown>;
 };
@@ -88,30 +88,37 @@ export function* walkPasses<Options, Work, Answer, State extends Plain>(
   const { begin, restored, pass, checkpoint, gather, sharded: declared } = passes;
   const resolveSharded = (state: State) =>
     typeof declared === 'function' ? declared(state) : declared;
+  const user = getUserPasses(ctx);
+  /** A user's random numbers may depend on the clock, so steps that only checkpoints need have theirs in every run. */
+  function* reserve(clocks: number, steps?: PassSteps<Work, Answer, unknown> | false) {
+    const next = ctx.clock + clocks;
+    if (steps) yield* steps;
+    while (user !== undefined && ctx.clock < next) skipClock(ctx);
+  }
+  const pieceClocks = Number(declared !== undefined);
   yield* drain(ctx);
   const resumed = ctx.resume((state) => resolveSharded(state as State)?.sizes) as State | undefined;
   if (resumed !== undefined) {
     restored?.(resumed);
     const sharded = resolveSharded(resumed);
-    if (sharded) yield* yieldIfAny(ctx.scatter(sharded));
+    yield* reserve(pieceClocks, sharded && yieldIfAny(ctx.scatter(sharded)));
   }
   const state = resumed ?? (yield* begin());
-  const user = getUserPasses(ctx);
   const listParts = checkpoint && (() => checkpoint(state));
   user?.begin({ state, listParts, gathers: gather !== undefined });
   while (!(yield* pass(state))) {
     // After every pass, so that the order of pushes and pulls does not depend on when states are saved.
     yield* drain(ctx);
-    if (ctx.saving && checkpoint?.(state) !== undefined) {
-      if (gather && ctx.hosts.length > 1) yield* gather(state);
-      const sharded = resolveSharded(state);
-      if (sharded) yield* yieldIfAny(ctx.collect(sharded));
-    }
+    const isSaved = ctx.saving && checkpoint?.(state) !== undefined;
+    if (gather) yield* reserve(1, isSaved && ctx.hosts.length > 1 && gather(state));
+    const sharded = isSaved && resolveSharded(state);
+    yield* reserve(pieceClocks, sharded && yieldIfAny(ctx.collect(sharded)));
     ctx.passed(() => {
       const [parts, pieces] = [checkpoint?.(state), resolveSharded(state)?.sizes];
       return parts && { state, parts, ...(pieces && { pieces }) };
     });
     if (user?.endsOnRequest === true && ctx.ending) break;
+    yield* reserve(pieceClocks);
   }
   yield* drain(ctx);
   return state;
