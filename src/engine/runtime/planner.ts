@@ -262,11 +262,7 @@ function allocatePlan(
   const pipeline = checkPipeline(program, call('pipeline', () => program.pipeline?.(setup)) ?? 0);
   const lockStep = isLockStep(tables) && pipeline === 0;
   const cluster = topology && {
-    rank: topology.rank,
-    size: topology.size,
-    run: topology.run,
-    sending: topology.sending,
-    roundTripMs: topology.roundTripMs,
+    ...topology,
     firstWorker: hosts[topology.rank]?.first ?? 0,
     workers: total,
     hosts,
