@@ -145,7 +145,8 @@ export function selectReplayed(
   const isChanged = (name: string) =>
     isSetByUser(sources, name) &&
     read(name) !== 'auto' &&
-    String(toOptionText(read(name)) ?? '') !== String(stored[camelCase(name)] ?? '');
+    String((toOptionText(read(name)) as Setting['value'] | undefined) ?? '') !==
+      String(stored[camelCase(name)] ?? '');
   const hasOtherTarget = ['task', 'label'].some(isChanged);
   const isOpen =
     hasOtherTarget ||

@@ -27,7 +27,7 @@ type Wrapper = {
 };
 
 const create = (job: Job, name: string, ...parts: unknown[]) =>
-  Reflect.construct(Reflect.get(job.library, name) as never, parts) as Duck;
+  Reflect.construct<unknown[], Duck>(Reflect.get(job.library, name) as never, parts);
 const nameTask = ({ classes }: RoleDraw) => (classes ? 'Classifier' : 'Regressor');
 
 function listArguments(job: Job, { owned }: Link, rows = job.train) {
@@ -175,7 +175,7 @@ async function respond(job: Job, model: Duck): Promise<number[][]> {
   const classes = model['classes'] as unknown as unknown[];
   return predicted.map((label, i) => [
     job.classes!.indexOf(label as never),
-    ...(shares ? job.classes!.map((one) => shares[i]![classes.indexOf(one)]!) : []),
+    ...(shares ? job.classes!.map((one) => shares[i][classes.indexOf(one)]) : []),
   ]);
 }
 
@@ -186,7 +186,7 @@ function checkReceived(job: Job, { X, call }: Job['fits'][number], given: readon
   for (const role of given as RowRole[]) {
     const own = call[role] as string | ArrayLike<number> | undefined;
     assert.ok(own, `a fit has received no ${role}`);
-    const values = typeof own === 'string' ? X.map((row) => row[own]!) : Array.from(own!);
+    const values = typeof own === 'string' ? X.map((row) => row[own]!) : Array.from(own);
     const expected = rows.map((row) => row[roleColumns[role]]!);
     // Groups and times may arrive as codes.
     const normalize = (list: unknown[]) =>
@@ -232,7 +232,7 @@ async function crossValidate(job: Job, link: Link, bare: Link) {
     cv: 3,
     returnEstimator: true,
     returnIndices: true,
-  } as never);
+  });
   const rows = scores.indices!.train[2]!.map((row) => job.train[row]!);
   const positive = readPositive(job, bare.model!);
   let expected = await fit(job, bare, rows);
