@@ -13,7 +13,6 @@ import { kmeans } from '../../src/models/clusters/kmeans.ts';
 import {
   countGridPartitions,
   countRowPartitions,
-  countTopicPartitions,
 } from '../../src/models/core/parallel/partition-count.ts';
 import { mfShape } from '../../src/models/factors/mf/layout.ts';
 import { chooseColumnPartitions } from '../../src/models/linear/shared/columns.ts';
@@ -42,8 +41,6 @@ test('partitions: default counts match the manual', () => {
     [16, 16, 32, 128, 128, 512],
   );
   assert.equal(sizes.map(countGridPartitions), [8, 8, 16, 16, 32, 64]);
-  assert.equal(sizes.map(countTopicPartitions), [8, 16, 16, 16, 32, 64]);
-  assert.is(countTopicPartitions({ entries: 2e6 }), 8);
   const options = { blocks: 0, rank: 4 };
   const grids = sizes.map(
     ({ entries: count }) =>

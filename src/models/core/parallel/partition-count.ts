@@ -53,12 +53,6 @@ export const gridEntries = 2 ** 11;
 export const countGridPartitions = ({ entries }: Pick<DataSize, 'entries'>): number =>
   roundPartitions(Math.cbrt(entries / gridEntries), 8);
 
-/** A topic model takes about 20 s for this many tokens. Twice the threads then outweigh the cost of a finer grid. */
-const longCorpusTokens = 2 ** 21;
-
-export const countTopicPartitions = (size: Pick<DataSize, 'entries'>): number =>
-  Math.max(countGridPartitions(size), size.entries < longCorpusTokens ? 0 : minPartitions);
-
 export const measureData = (data: Dataset): DataSize => ({
   entries: countEntries(data),
   columns:

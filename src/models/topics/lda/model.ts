@@ -52,7 +52,7 @@ import {
 import { ldaRotation } from './program.ts';
 import { corpusFacts, prepareInference, listSavedTopics, type LdaFacts } from './saved.ts';
 import { createCountTensors } from './count-tensors.ts';
-import { countTopicPartitions } from '../../core/parallel/partition-count.ts';
+import { countGridPartitions } from '../../core/parallel/partition-count.ts';
 
 const candidateTopicCounts = [5, 10, 15, 20, 30, 40, 60, 80, 120, 200];
 const minDocumentsPerTopic = 5;
@@ -263,7 +263,7 @@ export const lda = defineModel<'corpus', typeof options, LdaFacts>({
   input: 'corpus',
   rebalancing: 'portable',
   choosePartitions: chooseCorpusPartitions,
-  countPartitions: countTopicPartitions,
+  countPartitions: countGridPartitions,
   spreads: () => true,
   mustNotSpill: ({ nComponents }) =>
     nComponents === 'auto' ? msg`--n-components auto keeps documents` : undefined,

@@ -57,7 +57,7 @@ import { listLabels, getClassLabels, writeLabelSets, scoreLabelSets } from './se
 import { lockStepOnly } from '../../core/options/unused.ts';
 import { takeSubset } from '../../core/holdout/subset.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
-import { countTopicPartitions } from '../../core/parallel/partition-count.ts';
+import { countGridPartitions } from '../../core/parallel/partition-count.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 
 function checkCorpus({ data }: MedldaRequest): void {
@@ -334,6 +334,6 @@ export const medlda = defineModel<'corpus', typeof options, MedldaFacts>({
   state: medldaState,
   several: true,
   choosePartitions: chooseCorpusPartitions,
-  countPartitions: countTopicPartitions,
+  countPartitions: countGridPartitions,
   test: scoreLabels,
 });
