@@ -1,5 +1,5 @@
 // A fitted classifier: predicts many rows on threads, and one in the caller's thread.
-import { SupervisedModel } from './supervised-model.ts';
+import { addSupervisedMembers, type SupervisedModel } from './supervised-model.ts';
 import { assert } from '../../../base/assert.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { copyFloats, formatTruncatedList } from '../../../base/lists.ts';
@@ -13,7 +13,7 @@ import type { ShapValues } from '../../../models/explain/shap-values.ts';
 import { explainUncalibrated } from '../../../models/linear/svm/calibrated.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import type { ExplainOptions, ShapOptions } from './explain-request.ts';
-import { addRowReaders, type Fitted } from './fitted.ts';
+import { addRowReaders, type Fitted, type FitSummary } from './fitted.ts';
 import type { ClassLabel, Label, LabelList } from '../inputs/labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { Predictor } from './predictor.ts';
@@ -72,14 +72,16 @@ function checkCalibrated(fitted: Fitted): void {
  *
  * Manual: The TypeScript guide, in `perpetuum/docs/guide/typescript-api.md`.
  */
-export class ClassificationModel<L extends ClassLabel = Label> extends SupervisedModel {
+export class ClassificationModel<L extends ClassLabel = Label> {
+  /** Results of the training: objective, metrics, convergence and notes. */
+  readonly summary: FitSummary;
   /** The class labels, in the order of the predicted probabilities. */
   readonly classes: readonly L[];
   readonly #markRow: (row: number[]) => number[];
   readonly #predictor: Predictor<L>;
 
   constructor(fitted: Fitted, options: FitOptions) {
-    super(fitted);
+    this.summary = fitted.summary;
     const { facts } = fitted;
     const classes = readClassLabels(facts) as readonly L[];
     this.classes = classes;
@@ -354,4 +356,6 @@ export class ClassificationModel<L extends ClassLabel = Label> extends Supervise
   }
 }
 
+export interface ClassificationModel<L extends ClassLabel = Label> extends SupervisedModel {}
+addSupervisedMembers(ClassificationModel);
 declareNoOptions(ClassificationModel, ['truncate']);

@@ -1,12 +1,12 @@
 // A fitted regressor. It predicts many rows on threads, or one synchronously. Linear models have coefficients.
-import { SupervisedModel } from './supervised-model.ts';
+import { addSupervisedMembers, type SupervisedModel } from './supervised-model.ts';
 import type { PredictionInterval } from '../../../models/anywhere/row-model.ts';
 import { configError } from '../../../base/errors.ts';
 import type { NumberPredictions, Predictions } from '../../../models/core/predict/predictions.ts';
 import type { ShapValues } from '../../../models/explain/shap-values.ts';
 import { copyNumbers, type FitOptions } from '../estimators/estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
-import type { Fitted } from './fitted.ts';
+import type { Fitted, FitSummary } from './fitted.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { Predictor, missingIntervalRule } from './predictor.ts';
@@ -80,11 +80,13 @@ function copyIntervals(predictions: Predictions): Steps<PredictionInterval[]> {
  *
  * Manual: The TypeScript guide, in `perpetuum/docs/guide/typescript-api.md`.
  */
-export class RegressionModel extends SupervisedModel {
+export class RegressionModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
+  readonly summary: FitSummary;
   readonly #predictor: Predictor<number>;
 
   constructor(fitted: Fitted, options: FitOptions) {
-    super(fitted);
+    this.summary = fitted.summary;
     const kind = { labels: 'number', read: copyNumbers, optionKeys } as const;
     this.#predictor = new Predictor(this, fitted, options, kind);
   }
@@ -316,6 +318,8 @@ export class RegressionModel extends SupervisedModel {
   }
 }
 
+export interface RegressionModel extends SupervisedModel {}
+addSupervisedMembers(RegressionModel);
 declareNoOptions(RegressionModel, ['truncate']);
 declareAbortable(RegressionModel, ['shapValues'], marginKeys);
 
