@@ -13,10 +13,15 @@ import {
   type OutputKind,
 } from './stored.ts';
 import { findListedOffset } from '../core/model/facts.ts';
-import type { RowOptions } from '../anywhere/row-model.ts';
 
 /** Computes the outputs of a model from the numbers of a row. */
-export type OutputFunction = (x: ArrayLike<number>, offsets?: RowOptions) => RowOutput;
+export type OutputFunction = (
+  x: ArrayLike<number>,
+  offsets?: {
+    readonly baseMargin?: number | ArrayLike<number> | undefined;
+    readonly exposure?: number | undefined;
+  },
+) => RowOutput;
 
 /** Opens a member that is a model of the registry. */
 type MemberOpener<T> = (saved: ModelWith<T>, needs: ReadonlySet<OutputKind>) => OutputFunction;
