@@ -1,5 +1,5 @@
 // Runs a whole training on hosts that are pinned to cores, and returns its times.
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -26,11 +26,19 @@ export type HostsRun = {
   readonly done: TrainDone;
 };
 
+/** Instruments each host. */
+type Probe = {
+  readonly nodeOptions: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+  readonly onSpawn?: ((child: ChildProcess) => void) | undefined;
+};
+
 type HostsOptions = {
   /** The namespaces of the hosts; by default they use the loopback interface. */
   readonly network?: readonly Pick<NetHost, 'address' | 'within'>[];
   /** Threads, and cores, of each host; default 1. */
   readonly threads?: number;
+  readonly probe?: Probe;
   readonly timeoutMs?: number;
 };
 
@@ -65,11 +73,16 @@ export async function runPinned(
   firstCore: number,
   command: readonly string[],
   env: NodeJS.ProcessEnv = {},
-  { cores = 1, timeoutMs = defaultTimeoutMs } = {},
+  {
+    cores = 1,
+    timeoutMs = defaultTimeoutMs,
+    onSpawn,
+  }: { cores?: number; timeoutMs?: number; onSpawn?: Probe['onSpawn'] } = {},
 ): Promise<string> {
   const list = Array.from({ length: cores }, (_, i) => (firstCore + i) % availableParallelism());
   const words = ['-c', list.join(), ...command];
   const child = spawn('taskset', words, { env: { ...process.env, ...env }, timeout: timeoutMs });
+  onSpawn?.(child);
   let [out, err] = ['', ''];
   child.stdout.on('data', (chunk) => (out += chunk));
   child.stderr.on('data', (chunk) => (err += chunk));
@@ -90,7 +103,7 @@ const sumSeconds = (folder: string) =>
 export async function trainPinned(
   hosts: number,
   args: readonly string[],
-  { network, threads = 1, timeoutMs = defaultTimeoutMs }: HostsOptions = {},
+  { network, threads = 1, probe, timeoutMs = defaultTimeoutMs }: HostsOptions = {},
 ): Promise<HostsRun> {
   process.stderr.write(
     `${args.join(' ')} on ${hosts} × ${threads}${network ? ', over the link' : ''} …\n`,
@@ -102,6 +115,7 @@ export async function trainPinned(
   const [address, port] = [network?.[0]!.address ?? '127.0.0.1', await findFreePort()];
   const node = [
     process.execPath,
+    ...(probe?.nodeOptions ?? []),
     '--import',
     pathToFileURL(built('usage.js')).href,
     built('cli.js'),
@@ -120,8 +134,8 @@ export async function trainPinned(
         return runPinned(
           rank * threads,
           command,
-          { PERPETUUM_BENCH_USAGE },
-          { cores: threads, timeoutMs },
+          { ...probe?.env, PERPETUUM_BENCH_USAGE },
+          { cores: threads, timeoutMs, onSpawn: probe?.onSpawn },
         );
       }),
     );

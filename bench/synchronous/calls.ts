@@ -43,13 +43,15 @@ type Reasons = {
     | 'exitCodeOf';
   'one dot product of two rows of factors': 'MatrixFactorizationModel.predictOne';
   'declares a custom program, or runs in its threads':
-    | `define${'Documents' | 'Program' | 'Ratings' | 'Rows' | 'Samples'}`
+    | `define${'Coordinates' | 'Documents' | 'Program' | 'Ratings' | 'Rotation' | 'Rows' | 'Samples'}`
     | `create${'Coordinator' | 'Correlations' | 'Schedule' | 'Shard'}`
     | 'evenShards'
+    | 'post'
     | 'sparseScratchBytes'
     | 'stepwise'
     | 'sumPartitions'
     | 'sumwise'
+    | 'waitFor'
     | 'walkPasses';
 };
 

@@ -30,7 +30,7 @@ function createSpy(use = (metadata: P.RowMetadata) => ({ ...metadata })) {
   const record = (X: { id: number }[], _: unknown, metadata: P.RowMetadata) =>
     calls.push([X.map(({ id }) => id), use(metadata)]);
   const score = (...args: Parameters<typeof record>) => (record(...args), { r2: 0 });
-  const fit = async (...args: Parameters<typeof record>) => (record(...args), { score });
+  const fit = (...args: Parameters<typeof record>) => (record(...args), Promise.resolve({ score }));
   const spy = { params: {}, clone: () => spy, fit, calls };
   return spy;
 }
@@ -39,7 +39,9 @@ test("a user's fit and score get the metadata of their rows, from lists and from
   const rows = upTo(24).map((id) => ({ id, w: id + 1, shop: `s${id % 6}`, day: id >> 1, y: id }));
   const columns = { sampleWeight: 'w', groups: 'shop', time: 'day' } as const;
   const list = (name: string, ids = upTo(24)) => ids.map((id) => rows[id]![name]);
-  const copy = { fit: async () => ({ transform: async (X) => X.map(({ id }) => ({ id })) }) };
+  const copy = {
+    fit: () => Promise.resolve({ transform: (X) => Promise.resolve(X.map(({ id }) => ({ id }))) }),
+  };
   for (const [role, name] of [...Object.entries(columns), ['baseMargin'], ['exposure']])
     for (const source of [list(name ?? 'w'), ...(name ? [name] : [])])
       for (const wrap of [
@@ -185,7 +187,7 @@ test('an ensemble decides by the threshold or the costs of its member', async ()
         new P.StackingClassifier([['only', member]], { ...one, cv: 2 }),
       ]) {
         const model = await ensemble.fit(loans, 'status');
-        const k = model.classes.indexOf(positive as never);
+        const k = model.classes.indexOf(positive);
         assert.equal(
           (await model.predict(loans)).map((label) => label === positive),
           (await model.predictProba(loans)).map((row) => row[k]! >= 0.2),

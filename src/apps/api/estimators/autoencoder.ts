@@ -2,6 +2,7 @@
 //
 //     const codes = await new Autoencoder({ hiddenLayerSizes: [64, 8, 64] }).fit(rows);
 //     await codes.transform(rows);                                                  // 8 numbers for each row
+// oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import { copyFloats } from '../../../base/lists.ts';
 import { assert } from '../../../base/assert.ts';

@@ -2,6 +2,7 @@
 //
 //     const model = await new PCA({ nComponents: 2 }).fit(rows); // objects, arrays, typed arrays
 //     const scores = await model.transform(rows);                   // two numbers a row
+// oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import { sumOuterProducts } from '#node/models/core/predict/outer-products';

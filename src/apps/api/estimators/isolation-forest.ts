@@ -2,6 +2,7 @@
 //
 //     const model = await new IsolationForest({ contamination: 0.01 }).fit(rows);
 //     const labels = await model.predict(rows); // 1, or −1 for an anomaly
+// oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Predictions } from '../../../models/core/predict/predictions.ts';

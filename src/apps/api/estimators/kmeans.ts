@@ -2,6 +2,7 @@
 //
 //     const model = await new KMeans({ nClusters: 4 }).fit(rows); // objects, arrays, typed arrays
 //     const numbers = await model.predict(rows);                    // 0 to 3
+// oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import { kmeans } from '../../../models/clusters/kmeans.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';

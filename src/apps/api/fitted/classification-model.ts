@@ -1,4 +1,5 @@
 // A fitted classifier: predicts many rows on threads, and one in the caller's thread.
+// oxlint-disable typescript/no-unsafe-declaration-merging -- addSupervisedMembers adds the merged members
 import { addSupervisedMembers, type SupervisedModel } from './supervised-model.ts';
 import { assert } from '../../../base/assert.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
@@ -356,6 +357,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   }
 }
 
+// oxlint-disable-next-line no-unused-vars -- merged declarations must have the same type parameters
 export interface ClassificationModel<L extends ClassLabel = Label> extends SupervisedModel {}
 addSupervisedMembers(ClassificationModel);
 declareNoOptions(ClassificationModel, ['truncate']);

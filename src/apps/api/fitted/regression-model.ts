@@ -1,4 +1,5 @@
 // A fitted regressor. It predicts many rows on threads, or one synchronously. Linear models have coefficients.
+// oxlint-disable typescript/no-unsafe-declaration-merging -- addSupervisedMembers adds the merged members
 import { addSupervisedMembers, type SupervisedModel } from './supervised-model.ts';
 import type { PredictionInterval } from '../../../models/anywhere/row-model.ts';
 import { configError } from '../../../base/errors.ts';

@@ -175,12 +175,9 @@ export async function callWithMetadata<T>(
   { signal, ...given }: MetadataOptions & AbortOptions & { readonly validation?: unknown },
 ): Promise<T> {
   const options: Record<string, unknown> = omitUndefined(given);
+  const method = Reflect.get(part, name) as (...args: readonly unknown[]) => Promise<T>;
   const call = (last: object) =>
-    Reflect.apply(
-      Reflect.get(part, name),
-      part,
-      Object.keys(last).length > 0 ? [...data, last] : data,
-    ) as Promise<T>;
+    method.call(part, ...data, ...(Object.keys(last).length > 0 ? [last] : []));
   const info = estimatorInfos.get(part);
   if (info ?? isLibraryModel(part)) {
     // The metadata also serves the wrapper's other parts, or its scores.

@@ -169,7 +169,7 @@ function warnOfFuture(splits: readonly Split[], times: Float64Array): void {
 /** `counts`: for an aggregated table, the cases of each side's rows. */
 type Fold = Split & { readonly counts?: Readonly<Record<keyof Split, Float64Array>> };
 
-/** Deals the cases of an aggregated table into folds, as a training does (divide-counts.ts). */
+/** Deals the cases of an aggregated table into folds, as a training does. */
 function* divideCounts(counts: Float64Array, folds: number, seed: number): Steps<Fold[]> {
   const dealt = yield* mapInSteps(counts.length, 400 * cellCost, (row) => {
     const shares = new Float64Array(folds);
@@ -253,6 +253,8 @@ export type FittedFold<Fitted> = {
   selectTrain(): Steps<FoldPart>;
 };
 
+type FoldCall = Readonly<Record<'train' | 'test', FoldPart>> & Pick<FitOptions, 'signal'>;
+
 /** The folds of a cross-validation. */
 export function* createFolds(
   estimator: { readonly params: unknown },
@@ -300,11 +302,7 @@ export function* createFolds(
     async fit<Fitted>(
       model: { fit(...data: never): Promise<Fitted> },
       fold: number,
-      {
-        train,
-        test,
-        signal,
-      }: Readonly<Record<'train' | 'test', FoldPart>> & Pick<FitOptions, 'signal'>,
+      { train, test, signal }: FoldCall,
     ): Promise<FittedFold<Fitted>> {
       throwIfAborted(options.signal, 'the cross-validation was aborted');
       const startMs = performance.now();
