@@ -213,6 +213,16 @@ test('a warm start continues from the weights, and the model predicts', async ()
   );
 });
 
+test('messages name the program, a likely cause once, and the place of tol', async () => {
+  const { x, y } = drawRows(20, 8, 1);
+  const { summary } = await fit(lasso(), x, y, { maxIter: 1 });
+  assert.match(summary.notes.join(), 'the program did not converge');
+  const fail = (options) =>
+    catchError(() => fit({ ...lasso(), update: () => NaN }, x, y, { options }));
+  assert.is((await fail({ pipeline: 2 })).message.match(/the cause may be/g).length, 1);
+  assert.match((await fail({ tol: 0 })).message, 'tol is an option of the training');
+});
+
 for (const [name, define, width, flags] of [
   ['a pipelined lasso', lasso, columns, '--set pipeline=2 --set phaseSize=2'],
   ['a group lasso', groupLasso, columns, '--set schedule=random'],

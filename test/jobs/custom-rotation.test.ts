@@ -211,6 +211,44 @@ test('stop ends the training, and a warm start continues it', async () => {
   assert.is((await second.recommend(0, { top: 3 })).length, 3);
 });
 
+test('a warm start gives new users the initial values, and refuses another width', async () => {
+  const rate = (user) => [{ user, item: 'x', rating: 1 }];
+  const define = (table) =>
+    defineRotation({
+      maxIter: 1,
+      tables: () => [{ name: 'users', per: 'user', columns: 1, ...table }],
+      update() {},
+    });
+  const warmStart = await run(define({ initial: () => [7] }), { data: rate('ann') });
+  const fill = ({ first, last, at, rowBytes }, { f32 }) =>
+    f32.fill(5, at / 4, (at + (last - first) * rowBytes) / 4);
+  for (const [initial, isInitial] of [
+    [undefined, (value) => value === 0],
+    [(row) => [row + 2], (value) => value === 3],
+    [{ uniform: 0.5 }, (value) => value !== 0 && Math.abs(value) <= 0.5],
+    [{ fill }, (value) => value === 5],
+  ]) {
+    const { users } = (await run(define({ initial }), { data: rate('bob'), warmStart })).tables;
+    assert.ok(users[0][0] === 7 && isInitial(users[1][0]), users.join());
+  }
+  const widen = () => run(define({ columns: 2 }), { data: rate('ann'), warmStart });
+  assert.match((await catchError(widen)).message, 'has 2 columns, but 1 in the model');
+});
+
+test('a sampler names its words, and refuses a warm start, which would count them twice', async () => {
+  const program = defineRotation(gibbs());
+  const data = ['pear apple pear', 'kiwi pear', 'apple kiwi apple pear'];
+  const model = await run(program, { data, maxIter: 1 });
+  const counts = model.vocabulary.map((word, row) => {
+    const [a, b] = model.tables.words[row];
+    return [word, a + b];
+  });
+  assert.equal(Object.fromEntries(counts), { apple: 3, kiwi: 2, pear: 4 });
+  const error = await catchError(() => run(program, { data, warmStart: model }));
+  assert.is(error.code, 'ERR_CONFIG');
+  assert.match(error.message, 'ctx.local, which a model does not store');
+});
+
 test('mistakes in a program are errors that say what to do', async () => {
   const data = drawRatings(100, 20, 20);
   const withTable = (table) => ({ tables: () => [{ name: 't', columns: 1, ...table }] });

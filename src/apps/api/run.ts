@@ -184,6 +184,11 @@ export class ProgramModel {
     return this.#listIds('items');
   }
 
+  /** For a program of documents or tokens, the word of each word index; empty if the data have no vocabulary. */
+  get vocabulary(): readonly string[] {
+    return (this.#fitted.facts.vocabulary as readonly string[] | undefined) ?? [];
+  }
+
   #listIds(side: keyof IdMaps): readonly Id[] {
     if (this.#runnable.model.input !== 'ratings') return [];
     const ids = (this.#idMaps ??= readIdMaps(this.#fitted))[side];

@@ -6,7 +6,7 @@ import { msg, type Message } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import { checkStableIndices } from '../../models/core/warm-start/extend-model.ts';
-import { withInitialRows } from '../../models/store/initial-rows.ts';
+import { withSavedTables } from '../../models/custom/warm-start.ts';
 import { datasetMetadata, idTensors } from '../../models/core/save/metadata.ts';
 import { auditMetrics, type Model, type Session } from '../../models/core/model.ts';
 import type { TrainedModel, TrainOutcome, TrainRequest } from '../../models/core/model.ts';
@@ -51,19 +51,18 @@ export type LoadedProgram = ProgramWithOrigin & {
   readonly warnings: readonly string[];
 };
 
-/** Initialises the program's tables from a trained model, if there is one. */
+/** Initialises the program's tables from a trained model, if there is one. @throws ERR_CONFIG */
 function applyWarmStart(
   { host }: Session,
   program: AnyProgram,
   { from, data }: TrainRequest<Dataset>,
 ): AnyProgram {
   if (from === undefined) return program;
+  const unsaved = isShortForm(program) ? program.model.unsavedState : undefined;
+  if (unsaved !== undefined)
+    throwConfigError(msg`${unsaved}, which a model does not store\nremove --warm-start`);
   checkStableIndices(from, data);
-  const tables = Object.entries(toTrainedTables(host.arena, from.tensors));
-  const initializers = tables.map(
-    ([name, rows]) => [name, (row: number) => rows[row] ?? []] as const,
-  );
-  return withInitialRows(program, Object.fromEntries(initializers));
+  return withSavedTables(program, toTrainedTables(host.arena, from.tensors));
 }
 
 /** A warm start copies rows by their numbers, which may mean something else with other metadata. @throws ERR_CONFIG */

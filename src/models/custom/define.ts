@@ -159,6 +159,8 @@ export type CustomModel = {
   readonly once?: () => CustomProgram;
   /** The default number of partitions, if it follows the data. */
   readonly countPartitions?: (size: DataSize) => number;
+  /** Describes state that the tables depend on and that a model lacks, which rules out a warm start. */
+  readonly unsavedState?: string;
 };
 
 type PassOptions = { readonly passes?: number };

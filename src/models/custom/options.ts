@@ -68,7 +68,10 @@ export function readOptions(declared: Declarations, input: ScalarOptions): Scala
     const spec = specs.find((each) => normalizeName(each.name) === normalizeName(name));
     if (spec !== undefined) return [spec.name, value] as const;
     const names = Object.keys(declared).join(', ') || 'none';
-    throw new SystemError('ERR_CONFIG', `the program has no option "${name}"; it has ${names}`);
+    const rule = `the program has no option "${name}"; it has ${names}`;
+    const isOfTraining = ['maxiter', 'tol', 'randomstate'].includes(normalizeName(name));
+    const remedy = `\n${name} is an option of the training: set it outside the program's options`;
+    throw new SystemError('ERR_CONFIG', isOfTraining ? rule + remedy : rule);
   });
   const options = Object.fromEntries(known);
   checkOptions(specs, options);

@@ -14,7 +14,7 @@ export function warnIfUnconverged(
 ): string | undefined {
   if (outcome.converged !== false) return undefined;
   const text = formatForLibrary(
-    msg`${model} did not converge: ${formatConvergenceRemedy(outcome)}`,
+    msg`${model || 'the program'} did not converge: ${formatConvergenceRemedy(outcome)}`,
   );
   warnOnce(text, 'NOT_CONVERGED');
   return text;

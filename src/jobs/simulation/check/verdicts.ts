@@ -64,7 +64,7 @@ export const causes = {
   unseeded:
     'two runs on one thread differ too: use ctx.prng instead of Math.random, and no clock times',
   unsaved:
-    'a checkpoint holds the tables, ctx.local, the state of walkPasses, the schedules created before it, and the buffers that checkpoint names; look for a value that is kept elsewhere, as in ctx.state or another variable',
+    'look for a value that is kept in a variable of the module or in ctx.state: a checkpoint holds only the tables and ctx.local, and of a low-level program also the state of walkPasses, the schedules created before it, and the buffers that checkpoint names',
 } as const;
 
 /** The likely cause of a result that depends on the number of workers. */

@@ -24,6 +24,8 @@ export async function requireFinite(
   const outcome = await training.catch((error: unknown) => {
     const hasDiverged = error instanceof SystemError && error.code === 'ERR_NOT_FINITE';
     if (!hasDiverged || changed === '' || hasUserCode(options)) throw error;
+    // A user's program has named its options already.
+    if (error.message.includes('the cause may be')) throw error;
     throw new SystemError(error.code, msg`${getMessage(error)}; ${cause}`, { cause: error });
   });
   // A user's program may lack an objective.

@@ -134,5 +134,6 @@ export function defineCoordinates<
     maxIter: method.maxIter ?? 1000,
     stop: undefined,
     countPartitions: countRowPartitions,
+    ...(method.variables === 'rows' && { unsavedState: 'the variables of this program are rows' }),
   });
 }

@@ -3,9 +3,8 @@
 //   epoch   phases until there was an update for each variable, on average ─▶ new scores, objective ─▶ converged? ─▶ checkpoint
 //
 // A schedule may pass over a variable for long, so small moves do not prove convergence. A trial of all variables does.
-import { SystemError, throwConfigError } from '../../../base/errors.ts';
+import { SystemError } from '../../../base/errors.ts';
 import { sumBy } from '../../../base/lists.ts';
-import { msg } from '../../../base/message.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { createSchedule } from '../../../engine/program/saved-schedules.ts';
@@ -71,16 +70,12 @@ function computeCentring({ ctx, values, setup }: Driver): number {
   return centres.reduce((sum, centre, j) => sum + centre * values[j]!, 0);
 }
 
-/** Takes the values from the tables, which are zeros except in a warm start. @throws ERR_CONFIG */
+/** Takes the values from the tables, which are zeros except in a warm start. */
 function initializeValues(driver: Driver): void {
   const { values, method, setup } = driver;
-  const weights = viewTable(driver, 'weights');
   values.fill(0);
-  if (method.variables !== 'rows') values.set(weights);
-  else if (weights.some((weight) => weight !== 0))
-    throwConfigError(
-      msg`the variables of this program are rows, which a model does not store\nremove --warm-start`,
-    );
+  if (method.variables === 'rows') return;
+  values.set(viewTable(driver, 'weights'));
   if (driver.variables.intercept >= 0)
     values[setup.data.columns] = viewTable(driver, 'intercept')[0]! + computeCentring(driver);
 }

@@ -168,5 +168,7 @@ export function defineRotation<
     maxIter,
     stop,
     countPartitions: countGridPartitions,
+    // A sampler would add its new assignments to the counts of the old ones.
+    ...(rotation.local !== undefined && { unsavedState: 'this program keeps state in ctx.local' }),
   });
 }
