@@ -25,6 +25,8 @@ for (const page of readPages()) {
   const { named } = findPrograms(page);
   const commands = findCommands(page).inBlocks.map(({ words }) => words);
   for (const { path, code } of named) {
+    // This program is wrong on purpose, for `simulate --check` to find.
+    if (page.path.endsWith('checking-programs.md') && path === 'rotate.mjs') continue;
     test(`${page.path}: ${path} is bit-identical on 1, 2 and 3 hosts`, async () => {
       const own = createPageFolder(folder, page, path);
       process.chdir(own);

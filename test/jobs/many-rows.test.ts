@@ -45,7 +45,7 @@ test('a solver has an index and buffers only for the rows of its host', () => {
   const blocks = [denseBlock({ rows: 1e6, target: 0, x: 0 })];
   for (const [program, options] of [
     [primalProgram, { loss: { kind: 'logistic' }, l1Ratio: 0, path: 0, maxCells: 64 }],
-    [kmeansProgram, { clusters: 8, addresses: { centres: 0 } }],
+    [kmeansProgram, { nClusters: 8, addresses: { centres: 0 } }],
   ]) {
     const measure = (rows: number) =>
       estimateBufferBytes(

@@ -43,7 +43,8 @@ const importedBy = (text: string) =>
 test('kernel module: every kernel is called by a kernel test, or by a helper of one', () => {
   const folder = new URL('../../test/', import.meta.url);
   const names = readdirSync(new URL('kernels/', folder)).map((name) => `kernels/${name}`);
-  names.push('data/kernels.test.ts', ...readdirSync(new URL('helpers/', folder)).map(helper));
+  const helpers = readdirSync(new URL('helpers/', folder)).filter((name) => name.includes('.'));
+  names.push('data/kernels.test.ts', ...helpers.map(helper));
   const read = (name: string) => readFileSync(new URL(name, folder), 'utf8');
   const tests = names.map(read).join('\n');
   const text = [tests, ...importedBy(tests).map(read)].join('\n');

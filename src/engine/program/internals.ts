@@ -19,7 +19,7 @@ const linkKey = Symbol.for('perpetuum.link');
 export const withLink = (link: Link = {}): object => ({ [linkKey]: link });
 
 /** The link between the hosts of the run. It may decide how something is computed, never what. */
-export const getLink = (ctx: object): Link => Reflect.get(ctx, linkKey) as Link;
+export const getLink = (ctx: object): Link => (Reflect.get(ctx, linkKey) ?? {}) as Link;
 
 const skipClockKey = Symbol.for('perpetuum.skipClock');
 

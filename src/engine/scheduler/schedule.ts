@@ -72,7 +72,9 @@ export type Schedule = {
 
 /** The options of `createSchedule`. */
 export type ScheduleOptions = {
+  /** How the variables of a phase are chosen. */
   readonly kind: ScheduleKind;
+  /** The number of variables. */
   readonly variables: number;
   /** Target number of variables in a phase. */
   readonly phaseSize: number;

@@ -9,7 +9,7 @@ import * as assert from 'uvu/assert';
 import { readZipArchive } from '../../../src/models/anywhere/page/archive.ts';
 import { load, train } from '../../../src/index.ts';
 import { renderModelPage } from '../../../src/jobs/apply/model-page.ts';
-import type { ModelCard } from '../../../src/models/store/card.ts';
+import { parseCard } from '../../../src/models/store/card.ts';
 import type { WorkerMessage, PageData, Task } from '../../../src/apps/tab/page/messages.ts';
 import { createZip } from '../../../src/base/zip.ts';
 import { createWorkbook } from '../../helpers/archives.ts';
@@ -73,7 +73,7 @@ test('table page: the worker trains and describes the same model as `perpetuum t
   const data = join(folder, 'customers.csv');
   writeFileSync(data, few);
   const own = await train({ model: 'auto', data, consistency: 'bsp' });
-  const card = JSON.parse(files['model.json']) as ModelCard;
+  const { card } = parseCard('model.json', files['model.json']);
   const { text: handed, hasRows } = last.outcome.page!;
   assert.is(handed, renderModelPage(card, files['weights.safetensors']));
   assert.is(hasRows, card.model === 'neighbours');

@@ -176,8 +176,8 @@ test('mf --audit checks every pair of blocks in a stratum and finds no conflict'
   rmSync(folder, { recursive: true });
   assert.is(code, 0, err);
   const done = JSON.parse(out.trim().split('\n').at(-1) ?? '') as { metrics: ProgressValues };
-  // 2 passes of 6 strata of 6 blocks.
-  assert.is(done.metrics['auditedPairs'], (2 * 6 * (6 * 5)) / 2);
+  // 2 passes, and one that measures the loss, of 6 strata of 6 blocks.
+  assert.is(done.metrics['auditedPairs'], (3 * 6 * (6 * 5)) / 2);
 });
 
 test('schedule: a remote push sends one packet, with or without short deltas, and repeats no earlier deltas', () =>

@@ -89,9 +89,9 @@ test('against: reports a regression as a table, as JSON and as a CI failure', ()
     formatRegressions(compared, 0.05) ?? '',
     /more than 5%: sums by \+\d+\.\d% with 16 KiB/,
   );
-  assert.is(formatRegressions(compared, 20), undefined);
-  const kernels = compared.kernels.map((change) => ({ ...change, comparison: { same: false } }));
-  assert.is(formatRegressions({ ...compared, kernels }, 20), 'Different results: sums.\n');
+  assert.is(formatRegressions(compared, 20), 'Different results: sums.\n');
+  const kernels = compared.kernels.map((change) => ({ ...change, comparison: { same: true } }));
+  assert.is(formatRegressions({ ...compared, kernels }, 20), undefined);
 });
 
 test('against: rejects a baseline that is neither a file nor a commit', async () => {
