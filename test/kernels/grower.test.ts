@@ -13,7 +13,7 @@ import { close, onEveryBuild, type Lab } from '../helpers/lab.ts';
 const [n, d, width, bins, size] = [300, 5, 8, 9, 16];
 /** Gradients and curvatures are multiples of this. */
 const unit = 1 / 1024;
-const [lambda, minLeaf, learningRate, prior] = [0.5, 3, 0.3, 0.25];
+const [lambda, minHessian, learningRate, prior] = [0.5, 3, 0.3, 0.25];
 
 type Row = { readonly codes: readonly number[]; readonly g: number; readonly h: number };
 
@@ -41,7 +41,7 @@ function bestSplit(some: readonly Row[]) {
       const sides = [true, false].map((left) =>
         some.filter(({ codes }) => codes[column]! <= last === left),
       );
-      if (sides.some((side) => sumField(side, 'h') < minLeaf)) continue;
+      if (sides.some((side) => sumField(side, 'h') < minHessian)) continue;
       const gain = leafScore(sides[0]!) + leafScore(sides[1]!) - leafScore(some);
       if (gain > best.gain + 1e-9) best = { gain, sides };
     }
@@ -100,7 +100,7 @@ function beginTrees(lab: Lab, shape: Shape, plan: Partial<GrowerPlan>) {
     options: {
       ...shape,
       lambda,
-      minLeaf,
+      minHessian,
       learningRate,
       width,
       offsets,
