@@ -8,8 +8,11 @@ const errors = [0, 1, 2, 3].map((i) => new Error(`step ${i}`));
 /** Three exits around a body, which is step 3. The steps in `failing` throw their error. */
 async function run(failing: readonly number[]) {
   const seen: unknown[] = [];
-  const step = async (i: number) =>
-    failing.includes(i) ? Promise.reject(errors[i] as Error) : 'done';
+  const step = async (i: number) => {
+    await Promise.resolve();
+    if (failing.includes(i)) throw errors[i]!;
+    return 'done';
+  };
   const result = await withExitStack((exits) => {
     for (const i of [0, 1, 2])
       exits.defer((failure) => {

@@ -99,8 +99,6 @@ function beginTrees(lab: Lab, shape: Shape, plan: Partial<GrowerPlan>) {
     ),
     options: {
       ...shape,
-      lambda,
-      minHessian,
       learningRate,
       width,
       offsets,
@@ -123,6 +121,9 @@ function beginTrees(lab: Lab, shape: Shape, plan: Partial<GrowerPlan>) {
   arena.i32.set([...upTo(d), ...upTo(d)], grower.get('choices') / 4);
   const priors = lab.input(Float32Array.of(prior, 0));
   grower.set({
+    lambda,
+    minHessian,
+    minGain: 1e-10,
     gradientUnit: step,
     hessianUnit: step,
     refinements: 0,
