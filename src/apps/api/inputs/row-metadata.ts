@@ -93,6 +93,11 @@ export const pickColumns = (X: unknown, metadata: MetadataOptions, output: unkno
     );
   });
 
+function roundWeight(weight: number): number {
+  const rounded = Math.fround(weight);
+  return rounded > 0 && rounded < Infinity ? rounded : weight;
+}
+
 /** The metadata as lists. `dayFirst`: the estimator's `table.dayFirst`. @throws ERR_CONFIG */
 export function* readMetadata(
   X: unknown,
@@ -105,7 +110,8 @@ export function* readMetadata(
     readColumn,
   );
   return omitUndefined({
-    sampleWeight: weights,
+    // A fit reads a column of weights as float32, so a wrapper must not pass on more digits.
+    sampleWeight: typeof given.sampleWeight === 'string' ? weights?.map(roundWeight) : weights,
     groups: typeof groups === 'string' ? ((yield* readColumn(groups, 'groups')) as Cell[]) : groups,
     time: times,
     baseMargin: offsets && listMargins(offsets),

@@ -145,8 +145,10 @@ export function drawRoles(library: Library, subjects: readonly Subject[], random
   }
   const hasProbabilities = subject.model !== 'svm' && options['voting'] !== 'hard';
   if (hasProbabilities) for (const decision of drawDecision(classes ?? [], random)) add(decision);
-  const rows = drawRows(random, distinctRows + 60, classes);
-  const distinct = rows.slice(0, distinctRows);
+  // Costs hold out rows of their own, also within the first period of a split by time.
+  const count = distinctRows * (options['costs'] && roles.time ? 3 : 1);
+  const rows = drawRows(random, count + 60, classes);
+  const distinct = rows.slice(0, count);
   const hasCopies = dependence === 'copies';
   return {
     subject,
@@ -157,7 +159,7 @@ export function drawRoles(library: Library, subjects: readonly Subject[], random
     hasTrials,
     train: hasCopies ? random.shuffle([...distinct, ...distinct]) : distinct,
     /** Also the batch of an update. */
-    test: rows.slice(distinctRows),
+    test: rows.slice(count),
   };
 }
 

@@ -104,14 +104,19 @@ const replayOf = (findSource: (job: Job, link: Link) => Promise<Duck>): Wrapper 
   suits: ({ subject }) => subject.model !== 'ensemble' && !subject.name.endsWith('CV'),
   async wrap(job, link) {
     const [model, { path }] = [await findSource(job, link), link];
-    const settings = path.reduce(
-      (outer, name) => Reflect.get(outer['namedSteps'] ?? outer['namedEstimators']!, name) as Duck,
-      model,
-    );
+    let settings = model;
+    const key = path.flatMap((name) => {
+      const part = Reflect.get(
+        settings['namedSteps'] ?? settings['namedEstimators']!,
+        name,
+      ) as Duck;
+      settings = (part['bestEstimator'] as unknown as Duck | undefined) ?? part;
+      return settings === part ? [name] : [name, 'estimator'];
+    });
     const estimator =
       path.length === 0
         ? job.subject.create({ settings, threads: 1 })
-        : model.clone({ [[...path, 'settings'].join('__')]: settings });
+        : model.clone({ [[...key, 'settings'].join('__')]: settings });
     return { estimator: estimator as Duck, owned: [] };
   },
 });
