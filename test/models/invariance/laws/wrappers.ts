@@ -12,7 +12,8 @@ import { drawRoles, listFeatures, roleColumns, type RoleDraw, type Row } from '.
 import { toFitArguments, toPredictArguments, type RowRole } from './roles.ts';
 
 /** `fits`: the rows and the last argument of each fit of a user's estimator. */
-type Job = Context & RoleDraw & { random: Random; fits: { X: Row[]; call: Options }[] };
+type Job = Context &
+  RoleDraw & { random: Random; chain: readonly string[]; fits: { X: Row[]; call: Options }[] };
 
 /**
  * `model`: set if a wrapper has made it; else it is still to be fitted. `path`: the names that lead to the bare estimator.
@@ -69,8 +70,10 @@ const estimatorWrappers: Readonly<Record<string, Wrapper>> = {
     // The first period of a period has too few rows for costs.
     suits: ({ options: { costs }, roles, hasTrials }) => !hasTrials && !(costs && roles.time),
     wrap(job, { estimator, owned }) {
+      // No wrapper sees into a user's estimator, so there the roles come from the call.
+      const isHidden = job.chain.indexOf('own estimator') > job.chain.indexOf('search');
       const named = Object.entries(toFitArguments(job)[2]).filter(
-        ([, value]) => typeof value === 'string' && job.random.chance(0.5),
+        ([, value]) => typeof value === 'string' && job.random.chance(0.5) && !isHidden,
       );
       const options = { cv: 2, ...Object.fromEntries(named) };
       return {
@@ -326,10 +329,7 @@ export async function checkChain(draw: ReturnType<typeof drawChain>, context: Co
     const actual = await respond(job, await getModel(job, link));
     assertSame(actual, await respond(job, model), 'the prediction');
   }
-  // A search inside the user's estimator names its own roles.
-  const isInnermost = draw.chain.indexOf('own estimator') < draw.chain.indexOf('search');
-  const hasAllRoles = isInnermost || !draw.chain.includes('search');
-  const given = hasAllRoles ? Object.keys(toFitArguments(job)[2]) : [];
+  const given = Object.keys(toFitArguments(job)[2]);
   for (const received of job.fits) checkHeldOut(job, checkReceived(job, received, given));
   return true;
 }
