@@ -84,7 +84,7 @@ test('check: a right program passes', async () => {
   assert.equal(resume, {
     name: 'resume',
     outcome: 'passed',
-    message: 'the same bits as without the kill at clock 2',
+    message: 'the same result as without the kill at clock 2',
   });
   assert.match(text, /Schedules are not compared: its scheduler does not call createSchedule/);
 });

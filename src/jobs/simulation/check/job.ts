@@ -1,4 +1,4 @@
-// `simulate --check`: trains a user's program in several ways that must give the same bits. Each way differs from its
+// `simulate --check`: trains a user's program in several ways that must be bit-identical. Each way differs from its
 // baseline in one respect, so a difference points to its cause.
 //
 //   one thread ──▶ several threads ──▶ several hosts ──▶ killed and resumed

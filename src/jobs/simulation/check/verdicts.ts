@@ -42,7 +42,7 @@ export async function compareTrainings(
 ): Promise<Verdict> {
   const difference = findDifference(expected.tables, actual.tables);
   if (difference === undefined)
-    return { outcome: 'passed', message: `the same bits as ${baseline}` };
+    return { outcome: 'passed', message: `the same result as ${baseline}` };
   const stale = findStaleReason(actual);
   if (stale !== undefined) return { outcome: 'skipped', message: stale, difference };
   return {
