@@ -1,6 +1,8 @@
 // Frees a buffer at once. V8 collects the whole heap for every 64 MiB of new buffers that are left to it, which costs
 // more than sending or saving them.
+import { attempt } from './attempt.ts';
 import { isArrayBuffer } from './built-ins.ts';
+import { limits } from './limits.ts';
 
 /** A closed port: a buffer that is transferred to it is gone. */
 let closedPort: { postMessage(message: undefined, transfer: ArrayBuffer[]): void } | undefined;
@@ -17,4 +19,14 @@ export function freeBuffer({ buffer, length }: Uint8Array): void {
     closedPort = port1;
   }
   closedPort.postMessage(undefined, [buffer]);
+}
+
+/**
+ * Tells V8 that `bytes` have become garbage. It does not count shared memory, so a program with little other garbage
+ * would keep it for minutes. It does count this buffer, whose pages are never touched.
+ */
+export function reportGarbage(bytes: number): void {
+  setTimeout(() =>
+    attempt(() => new ArrayBuffer(Math.min(bytes, limits.reportedGarbageBytes))),
+  ).unref();
 }

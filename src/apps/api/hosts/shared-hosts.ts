@@ -1,7 +1,7 @@
 // The threads that a program's fits and predictions share. Jobs queue for cores, and each running job has a host
 // to itself. An idle host is kept for a while, so that the next job can reuse it. Its memory cannot shrink, so only jobs
 // that need most of it prolong its life: otherwise small predictions would keep the memory of a large fit for ever.
-import { attempt } from '../../../base/attempt.ts';
+import { reportGarbage } from '../../../base/free.ts';
 import { limits } from '../../../base/limits.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { usableCores } from '../../../base/cores.ts';
@@ -51,16 +51,6 @@ type Lease = { readonly bytes: number; readonly untilMs: number };
 function renewLease(lease: Lease | undefined, { bytes, untilMs }: Lease): Lease {
   const isNeeded = lease === undefined || lease.bytes <= 2 * (bytes + limits.threadBytes);
   return isNeeded ? { bytes: Math.max(bytes, lease?.bytes ?? 0), untilMs } : lease;
-}
-
-/**
- * Tells V8 that `bytes` have become garbage. It does not count shared memory, so a program with little other garbage
- * would keep it for minutes. It does count this buffer, whose pages are never touched.
- */
-function reportGarbage(bytes: number): void {
-  setTimeout(() =>
-    attempt(() => new ArrayBuffer(Math.min(bytes, limits.reportedGarbageBytes))),
-  ).unref();
 }
 
 /**
