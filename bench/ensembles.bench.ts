@@ -15,7 +15,7 @@ import { fit, importLibrary } from './quality/library.ts';
 import { losses, mean, type Prediction } from './quality/losses.ts';
 import type { Options } from './quality/models.ts';
 import { predict } from './quality/outputs.ts';
-import { startPeer } from './quality/peer.ts';
+import { predictByPeer, startPeers } from './quality/peer.ts';
 import { createRandom } from './quality/random.ts';
 import { drawSyntheticTable } from './quality/synthetic.ts';
 
@@ -28,7 +28,7 @@ const { values } = parseArgs({
 });
 const library = await importLibrary(fileURLToPath(new URL('../..', import.meta.url)));
 const hasPeer = isInstalled('scikit-learn', [python, '-c', 'import sklearn'], pythonHint);
-const peer = hasPeer && !smoke ? startPeer() : undefined;
+const peer = hasPeer && !smoke ? startPeers() : undefined;
 
 /** Creates a member for one side. `standardize` is only ours: the peer gets standardized columns. */
 type CreateMember = (name: string, options: Options) => unknown;
@@ -102,10 +102,8 @@ async function compare(job: Job): Promise<number[]> {
   const score = (all: readonly Prediction[]) => mean(loss.ofRows(job, all));
   const model = await fit({ ...job, library, folder: tmpdir() }, job.table.train);
   const ours = score(await predict(job, model, job.table.test));
-  const theirs = peer ? await peer.predict(job) : loss.predictBaseline(job);
-  if (typeof theirs !== 'string') return [ours / score(theirs)];
-  console.error(`the peer failed: ${theirs}`);
-  return [];
+  const theirs = peer ? await predictByPeer(peer.ask, job) : loss.predictBaseline(job);
+  return theirs ? [ours / score(theirs)] : [];
 }
 
 function summarize(title: string, ratios: readonly number[]): string[] {

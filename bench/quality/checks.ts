@@ -1,6 +1,7 @@
 // The checks of a job's quality. A difference counts only if it exceeds three standard errors.
 import { sumBy } from '../../src/base/lists.ts';
 import { digits } from '../bench.ts';
+import { findExcess, standardErrors } from './family.ts';
 import { createEstimator, fit, readsFiles, trainOnFile } from './library.ts';
 import type { Fitted, Trial } from './library.ts';
 import { losses, mean, standardError, type Loss, type Prediction } from './losses.ts';
@@ -19,8 +20,6 @@ export type Check = (
   result: Result,
 ) => Promise<string | false | undefined> | string | false | undefined;
 
-const standardErrors = 3;
-
 const getLoss = ({ spec }: Trial): Loss => losses[spec.loss];
 
 const score = (trial: Trial, predictions: readonly Prediction[]) =>
@@ -33,24 +32,25 @@ export function compareLosses(result: Result) {
 }
 
 /** Says so if the mean of `own` is above `factor` times that of `reference`, on the same rows. */
-function findExcess(trial: Trial, [own, reference]: readonly [number[], number[]], factor: number) {
-  const allow = (loss: number) =>
-    getLoss(trial).isLogarithmic ? loss + Math.log(factor) : loss * factor;
-  const differences = own.map((loss, i) => loss - allow(reference[i]!));
-  const isWithin = mean(differences) <= standardErrors * standardError(differences);
-  return !isWithin && `${digits(mean(own))} against ${digits(mean(reference))}`;
-}
+const exceedsFactor = (
+  trial: Trial,
+  [own, reference]: readonly [number[], number[]],
+  factor: number,
+) =>
+  findExcess(own, reference, (loss) =>
+    getLoss(trial).isLogarithmic ? loss + Math.log(factor) : loss * factor,
+  );
 
 const checkConstant: Check = (result) => {
   const { hasDefaults, peer, predictions } = result;
   const constant = score(result, getLoss(result).predictBaseline(result));
   if (!hasDefaults && (!peer || mean(score(result, peer)) > mean(constant))) return undefined;
-  return findExcess(result, [score(result, predictions), constant], 1.03);
+  return exceedsFactor(result, [score(result, predictions), constant], 1.03);
 };
 
 const checkPeer: Check = (result) =>
   result.peer &&
-  findExcess(result, [score(result, result.predictions), score(result, result.peer)], 1.15);
+  exceedsFactor(result, [score(result, result.predictions), score(result, result.peer)], 1.15);
 
 const checkUnit: Check = async (result) => {
   const names = listNumeric(result.table);
@@ -61,7 +61,9 @@ const checkUnit: Check = async (result) => {
     await predict(result, await fit(result, table.train), table.test),
   );
   const plain = score(result, result.predictions);
-  return findExcess(result, [scaled, plain], 1.03) || findExcess(result, [plain, scaled], 1.03);
+  return (
+    exceedsFactor(result, [scaled, plain], 1.03) || exceedsFactor(result, [plain, scaled], 1.03)
+  );
 };
 
 /** The trees of a forest that has been grown further. */
@@ -80,7 +82,7 @@ const checkWarmStart: Check = async (result) => {
   const more = spec.isForest ? grownForest : {};
   const updated = await fit({ ...result, options: others }, rows, result.model, more);
   const after = score(result, await predict(result, updated, table.test));
-  return findExcess(result, [after, score(result, result.predictions)], 1.05);
+  return exceedsFactor(result, [after, score(result, result.predictions)], 1.05);
 };
 
 /** The number of unweighted rows whose mean would be as precise as that of these. */

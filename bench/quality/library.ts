@@ -36,6 +36,9 @@ const fitLimitMs = 120_000;
 export const importLibrary = async (project: string) =>
   (await import(pathToFileURL(resolve(project, 'build/dist/index.js')).href)) as Library;
 
+export const describeError = (error: unknown) =>
+  `error: ${String(error).split('\n')[0]!.slice(0, 200)}`;
+
 export const readsFiles = ({ spec }: Job): boolean => /^[a-z]/.test(spec.name);
 
 const listOptions = ({ options, isWeighted }: Job) => ({

@@ -1,4 +1,4 @@
-// The models that are drawn, each with its peer in peer.py, its loss, and options that mean the same to both.
+// The models that are drawn, each with its peer in families/tables.py, its loss, and options that mean the same to both.
 import { quantileLevel, type losses } from './losses.ts';
 import { chooseEps, type Problem } from './points.ts';
 import type { TableRequest } from './table.ts';

@@ -1,4 +1,4 @@
-// What a model is asked for, which depends on its loss. peer.py has the same outputs.
+// What a model is asked for, which depends on its loss. families/tables.py has the same outputs.
 import type { Job } from './job.ts';
 import type { Fitted } from './library.ts';
 import type { Prediction } from './losses.ts';

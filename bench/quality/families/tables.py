@@ -1,10 +1,7 @@
-# The peers of the quality sweep. Reads a job per line of JSON, and answers with its test predictions, or an error's text.
+# The peers of the jobs on tables. The answer to a job is its test predictions.
 # A peer gets the preprocessing that a careful user would choose: see `encode`.
 import importlib
-import json
 import re
-import sys
-import warnings
 
 import lightgbm
 import numpy
@@ -18,7 +15,6 @@ from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import OneHotEncoder, StandardScaler
 from sklearn.utils.validation import has_fit_parameter
 
-warnings.filterwarnings('ignore')
 modules = [calibration, cluster, decomposition, ensemble, linear_model, mixture, naive_bayes, neighbors, neural_network, svm, tree, lightgbm]
 aliases = {'LinearClassifier': 'LogisticRegression', 'LinearRegressor': 'RidgeCV'}
 log_links = ('Poisson', 'Gamma', 'Tweedie')
@@ -94,7 +90,7 @@ def name_values(names, rows):
     return [dict(zip(names, row)) for row in rows.tolist()]
 
 
-def predict(job):
+def answer(job):
     train, test = (to_frame(job[part], job['columns']) for part in ('train', 'test'))
     model = create(job['name'], job['options'])
     encoder = encode(job['columns'], scales=job['name'] not in unscaled)
@@ -118,11 +114,3 @@ def predict(job):
         'mapNeighbours': lambda: neighbors.NearestNeighbors(n_neighbors=model.n_neighbors).fit(model.embedding_).kneighbors(model.transform(X_test))[1],
     }
     return numpy.asarray(outputs[job['output']]()).tolist()
-
-
-for line in sys.stdin:
-    try:
-        answer = json.dumps(predict(json.loads(line)), allow_nan=False)
-    except Exception as error:
-        answer = json.dumps(str(error))
-    print(answer, flush=True)
