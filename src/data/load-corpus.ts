@@ -21,6 +21,7 @@ import { withSession, type LoadHost, type Session } from './load/session.ts';
 import type { CsvShape, Format, Probes } from './probe/shapes.ts';
 import type { CorpusOptions } from './corpus/options.ts';
 import { finishCorpus, type LoadedCorpus } from './corpus/blocks.ts';
+import { omitUndefined } from '../base/optional-fields.ts';
 import { sumBy } from '../base/lists.ts';
 import type { Preprocessing } from './preprocessing.ts';
 
@@ -120,6 +121,7 @@ async function probeCorpus(
     format,
     delimiter,
     header,
+    names: [textColumn, like?.textRules?.column?.name].filter((name) => !!name) as string[],
     legacyTypes: session.legacyTypes,
     everyLine: like !== undefined && options.extend !== true,
   };
@@ -138,15 +140,20 @@ const areSets = (classes: readonly string[]): boolean =>
   classes.some((text) => text.includes(',')) &&
   classes.every((text) => /^[^\s,]+(,[^\s,]+)*$/.test(text));
 
-function describeLabelColumn(
-  input: CorpusInput,
+/** The columns of the labels and the texts, by which later tables are read. */
+function describeColumns(
+  { probes: [probe] }: CorpusInput,
   options: CorpusOptions,
-): Pick<Corpus, 'labelColumn'> {
-  const [probe] = input.probes;
+  { textRules }: Pick<Corpus, 'textRules'>,
+): Pick<Corpus, 'labelColumn' | 'textRules'> {
   if (probe.format !== 'csv' || probe.isTexts === true) return {};
   const { names, fields: columns } = probe.shape as CsvShape;
-  const { labelField: at } = findDocumentColumns(probe, options);
-  return at < 0 ? {} : { labelColumn: { name: names[at] ?? '', at, columns } };
+  const { labelField, textField } = findDocumentColumns(probe, options);
+  const describe = (at: number) => ({ name: names[at] ?? '', at, columns });
+  return {
+    ...(labelField >= 0 && { labelColumn: describe(labelField) }),
+    ...(textRules && columns > 1 && { textRules: { ...textRules, column: describe(textField) } }),
+  };
 }
 
 /** Reads the batch of a warm start independently, and appends its new words and classes to the saved ones. */
@@ -159,12 +166,16 @@ async function extendCorpus(
   const { arena, spill } = session;
   const input = await probeCorpus(session, paths, { ...baseOptions, like });
   const [probe] = input.probes;
-  const at =
-    probe.format === 'csv' ? findDocumentColumns(probe, { ...baseOptions, like }).labelField : -1;
+  const { labelField = -1, textField = -1 } =
+    probe.format === 'csv' ? findDocumentColumns(probe, { ...baseOptions, like }) : {};
+  const { column: _, ...textRules } = input.areCounts ? {} : { column: 0, ...saved.textRules };
   const options = {
-    ...baseOptions,
+    dropsElisions: false,
+    ...textRules,
+    ...omitUndefined(baseOptions),
     phrases: false,
-    ...(at >= 0 && saved.labelColumn && { label: String(at) }),
+    ...(textField >= 0 && { textColumn: String(textField) }),
+    ...(labelField >= 0 && saved.labelColumn && { label: String(labelField) }),
   };
   const mark = arena.mark();
   const batch = await (input.areCounts ? loadBags : loadTexts)(session, input.probes, options);
@@ -205,7 +216,7 @@ async function readCorpus(
   const raw = await load(session, input.probes, options);
   const corpus = {
     ...(await finishCorpus(session, input.probes[0], raw)),
-    ...describeLabelColumn(input, options),
+    ...describeColumns(input, options, raw),
     ...(session.legacyTypes && { legacyTypes: true as const }),
   };
   const hasSets = known === undefined ? areSets(corpus.classes) : known.sets === true;

@@ -23,7 +23,15 @@ type Variants = {
   };
   readonly corpus: Pick<
     Corpus,
-    'words' | 'vocabulary' | 'base' | 'sets' | 'cut' | 'phrases' | 'labelColumn' | 'legacyTypes'
+    | 'words'
+    | 'vocabulary'
+    | 'base'
+    | 'sets'
+    | 'cut'
+    | 'phrases'
+    | 'labelColumn'
+    | 'textRules'
+    | 'legacyTypes'
   > & { readonly classes?: readonly string[] };
   readonly ratings: Pick<
     Ratings,

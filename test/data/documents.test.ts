@@ -2,6 +2,8 @@
 // formats and document-term matrices.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createRandom } from '../../bench/quality/random.ts';
+import { upTo } from '../../src/base/lists.ts';
 import { loadPlainCorpus, type PlainCorpus } from '../helpers/corpus.ts';
 import { captureLoadError, put } from '../helpers/loading.ts';
 import { closeHosts, everyWay, host } from '../helpers/ways.ts';
@@ -149,11 +151,74 @@ test('texts: the text column is chosen by name, or by length with a warning', as
   assert.equal(numbered.vocabulary.join(' '), wanted);
 });
 
+const nouns = 'river bridge meadow harbour orchard tower valley forest'.split(' ');
+
+/** A table whose other columns have no word of `nouns`, with any names, separator and cells of several lines. */
+function drawTable(seed: number) {
+  const random = createRandom(seed, 0);
+  const sentence = () => upTo(3 + random.below(8)).map(() => random.pick(nouns));
+  const lines = random.pick([1, 1, 10, 80]);
+  const cells = upTo(30).map(() => upTo(lines).map(() => sentence().join(' ')));
+  const others = {
+    id: (row: number) => `${row + 1}`,
+    ticket: (row: number) => `T-${row}`,
+    stars: () => `${1 + random.below(5)}`,
+    review: () => `${random.below(10)}`,
+    mood: () => random.pick(['good', 'bad']),
+    product: () => random.pick(['Big red kettle with a lid', 'Small grey toaster for two slices']),
+    link: (row: number) =>
+      `https://shop.example/a/very/long/path/to/some/page/${'x'.repeat(60)}${row}`,
+  };
+  const name = random.pick(['review_text', 'avis', 'Yorum', 'body']);
+  const write = (row: number) => (lines > 1 ? `"${cells[row]!.join('\n')}"` : cells[row]![0]!);
+  const picked = random.shuffle(Object.entries(others)).slice(0, 1 + random.below(4));
+  const columns = random.shuffle([...picked, [name, write] as const]);
+  const separator = random.pick([',', ';', '|']);
+  const header = columns.map(([heading]) => heading).join(separator);
+  const rows = cells.map((_, row) => columns.map(([, cell]) => cell(row)).join(separator));
+  if (random.chance(0.3)) rows.splice(20, 0, header);
+  if (random.chance(0.3)) rows.splice(9, 0, '# exported later');
+  const tokens = cells.flat().join(' ').split(' ').length;
+  return { text: `${[header, ...rows].join('\n')}\n`, tokens };
+}
+
+test('texts: a drawn table has a document for each row, with the words of its text column', async () => {
+  for (const seed of upTo(60)) {
+    const { text, tokens } = drawTable(seed);
+    const got = await load(text);
+    const found = [got.documents, got.tokens, got.vocabulary];
+    assert.equal(found, [30, tokens, nouns.toSorted()], `${seed}: ${text.slice(0, 200)}`);
+  }
+});
+
+test('texts: later tables are read by the text column of the training', async () => {
+  const table =
+    'question,answer\nold river,a long way to the river\nnew river,the long walls\nold,in spring\n';
+  const like = await load(table, { ...all, textColumn: 'question' });
+  assert.equal((await load(table, { like })).data, like.data);
+  assert.equal((await load(table, { like, extend: true })).vocabulary, like.vocabulary);
+  const one = await load('Answer,Question,by\nthe long walls,old river,me\n', { like });
+  assert.equal([one.data, one.warnings], [like.data.slice(0, 1), []]);
+});
+
+test('texts: uneven rows below a header are an error, as in any table', async () => {
+  const rows = upTo(9).map((i) => `good,${texts[i % 3]}\n`);
+  assert.match(await refused(`mood,said\n${rows.join('')}`), /^ERR_DATA table:4:\d+: 2 fields/);
+});
+
+test('a document-term matrix may have titles of several words', async () => {
+  const rows = ['The old mill,1,0,0,0,2', 'A new bridge,0,0,3,0,0', 'Two rivers,0,1,0,0,0'];
+  const got = await load(`heading,${nouns.slice(0, 5).join()}\n${rows.join('\n')}\n`);
+  assert.equal([got.vocabulary, got.names[0]], [nouns.slice(0, 5), 'The old mill']);
+});
+
 test('texts: prose with commas is not mistaken for CSV', async () => {
   const text = 'Hello, river\nSpring, winter\nold, new\n';
   const got = await load(text);
   assert.equal([got.format, got.warnings], ['text', []]);
   assert.is(got.vocabulary.join(' '), 'hello new old river spring winter');
+  const clauses = upTo(20).map((i) => `${texts[i % 2]} ${i}a, ${texts[(i + 1) % 2]} ${i}b\n`);
+  assert.is((await load(clauses.join(''))).format, 'text');
   const tags = await load('river\tspring\ttrees\nold\tnew\twalls\n');
   assert.equal([tags.format, tags.words], ['text', 6]);
 });

@@ -171,6 +171,51 @@ test('texts: filters stop words and short, rare and frequent words', async () =>
   assert.is(await load({ stopWords: own, minDf: 1 }), 'and are cards garden my the');
 });
 
+test('texts: stop words and vocabularies are spelled as the texts are', async () => {
+  const entries = ['Acme Ltd.', 'DON’T', 'café'.normalize('NFD'), 'ﬁne', 'acme', ' ΟΔΟΣ '];
+  const text = put(host(), "Acme Ltd: don't pay, fine Café ΟΔΟΣ river\n");
+  const load = async (options: CorpusOptions) =>
+    (await loadPlainCorpus(host(), [text], { ...all, ...options })).vocabulary.join(' ');
+  const lines = `# pay\n${entries.join('\r\n')}\n\nacme | river\n`;
+  for (const stopWords of [
+    entries,
+    put(host(), lines),
+    put(host(), Buffer.from(`\ufeff${lines}`, 'utf16le')),
+  ])
+    assert.is(await load({ stopWords }), 'pay river');
+  assert.is(await load({ vocabulary: put(host(), 'River\n\nDon’t\nriver\n') }), "river don't");
+  const counts = put(host(), 'Acme,river,acme_ltd\n1,2,1\n0,1,1\n');
+  const got = await loadPlainCorpus(host(), [counts], { stopWords: ['ACME', 'river_bank'] });
+  assert.equal(got.vocabulary, ['river', 'acme_ltd']);
+});
+
+test('texts: elided articles are dropped in French and Italian, as they were in training', async () => {
+  const load = (text: string, options: CorpusOptions = {}) =>
+    loadPlainCorpus(host(), [put(host(), `${text}\n`)], { format: 'text', minDf: 1, ...options });
+  const french = "L’eau et le manque d'eau dans la ville, jusqu'à aujourd'hui, pour chaque eau";
+  const like = await load(french);
+  assert.equal([like.vocabulary, like.tokens], [["aujourd'hui", 'eau', 'manque', 'ville'], 6]);
+  assert.is((await load("l'eau", { like })).tokens, 1);
+  const italian = await load("Il colore dell'acqua e della terra non è per un'isola");
+  assert.equal(italian.vocabulary, ['acqua', 'colore', 'isola', 'terra']);
+  assert.equal((await load("d'Artagnan is here")).vocabulary, ["d'artagnan"]);
+  const { textRules: _, ...released } = await load(french, { keepsRawWords: true });
+  assert.ok(released.vocabulary.includes("l'eau"));
+  const later = await load(french, { like: released, extend: true });
+  assert.equal([later.vocabulary, later.data], [released.vocabulary, released.data]);
+});
+
+test('texts: an update keeps the filters of its model', async () => {
+  const load = (text: string, options: CorpusOptions) =>
+    loadPlainCorpus(host(), [put(host(), `${text}\n${text}\n`)], { format: 'text', ...options });
+  const like = await load('acme river ox', { stopWords: ['acme'], minLength: 3 });
+  const updated = await load('acme river ox bridge', { like, extend: true });
+  assert.equal(updated.vocabulary, ['river', 'bridge']);
+  const german = await load('Der Zug ist nicht an dem Gleis', {});
+  const next = await load('der Zug', { like: german, extend: true });
+  assert.equal(next.vocabulary, german.vocabulary);
+});
+
 test('texts: an empty line is an empty document, and the final newline is optional', async () => {
   const got = await loadPlainCorpus(host(), [put(host(), 'one two\n\n \nthree')], all);
   assert.equal(readable(got), ['one two', '', '', 'three']);

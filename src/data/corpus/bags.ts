@@ -12,10 +12,10 @@ import type { Session } from '../load/session.ts';
 import { labelBlocks, type RawBlock, type RawCorpus } from './blocks.ts';
 import { findDocumentColumns } from './columns.ts';
 import { previewCorpus } from './size-preview.ts';
-import { resolveStopWords } from './lexicon.ts';
+import { expandStopWords, readStopWords } from './text-rules.ts';
 import { requireSameColumns } from '../table/find-columns.ts';
 import { createTablePlans, asCsvShape } from '../table/profile.ts';
-import { mapWords, readVocabulary } from './vocabulary.ts';
+import { mapWords, normalizeWord, readVocabulary } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
 import { positionedError } from '../parse/codes.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
@@ -61,16 +61,18 @@ async function resolveVocabulary(context: LoadContext, wordCount: number, shift:
 }
 
 async function removeStopWords(
-  { session, vocabulary }: LoadContext,
-  stopWords: string,
+  { session, vocabulary, options }: LoadContext,
+  stopWords: NonNullable<CorpusOptions['stopWords']>,
   shift: number,
 ) {
   if (vocabulary.length === 0) {
     const rule = msg`with word counts, --stop-words needs --vocabulary`;
     throw new SystemError('ERR_CONFIG', rule);
   }
-  const stop = new Set(await resolveStopWords(session, stopWords, []));
-  const known = vocabulary.filter((word) => !stop.has(word));
+  const stop = new Set(expandStopWords(await readStopWords(session, stopWords)));
+  const known = vocabulary.filter(
+    (word) => !stop.has(options.keepsRawWords === true ? word : normalizeWord(word)),
+  );
   const map = mapWords(session, vocabulary, { known, base: shift });
   return { words: known.length, vocabulary: known, shift: 0, map, chosen: true };
 }

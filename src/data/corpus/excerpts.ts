@@ -2,6 +2,8 @@
 import type { Session } from '../load/session.ts';
 import { splitCells } from '../probe/cells.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
+import { isHeaderLine } from '../tidy/clear-lines.ts';
+import { isCommentLine } from '../tidy/comments.ts';
 import { findDocumentColumns } from './columns.ts';
 import { rereadLines } from './reread.ts';
 import type { CorpusOptions } from './options.ts';
@@ -32,10 +34,14 @@ const isBlank = (line: string) => /^[ \t\r]*$/.test(line);
 function createDocumentReader(probe: Probe, options: CorpusOptions) {
   if (probe.format !== 'csv') return { first: 1, isDocument: () => true, extractText: String };
   const { textField: text } = findDocumentColumns(probe, options);
+  const { tidying } = probe;
   const delimiter = String.fromCharCode((probe.shape as CsvShape).delimiter);
   return {
     first: probe.dataLine,
-    isDocument: (line: string) => !isBlank(line),
+    isDocument: (line: string) =>
+      !isBlank(line) &&
+      !isCommentLine(line, tidying) &&
+      !(tidying?.header && isHeaderLine(line, tidying.header)),
     extractText: (line: string) => splitCells(line, delimiter)[text] ?? '',
   };
 }

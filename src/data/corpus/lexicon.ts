@@ -11,8 +11,7 @@ import { isSharded, type Session } from '../load/session.ts';
 import { countDocuments, type RawBlock } from './blocks.ts';
 import { isBigram, isHtmlWord, MIN_WORD_LENGTH, WORD_PATTERN } from '../parse/word.ts';
 import { rereadStart, type TextFile } from './reread.ts';
-import { isLanguage, detectLanguage, listStopWords, type Language } from './stop-words.ts';
-import { readVocabulary } from './vocabulary.ts';
+import { detectLanguage, listStopWords, type Language } from './stop-words.ts';
 import type { TextOptions } from './options.ts';
 import { sumBy } from '../../base/lists.ts';
 import { WordEntry, WordTable } from '../../engine/memory/bindings/parse/words.ts';
@@ -27,7 +26,10 @@ export const MAX_DF = 1;
 const [sampleBytes, sampleFiles] = [1 << 16, 16];
 
 /** Detects the language from a sample of the files. Rank 0 reads them, so all hosts agree. */
-function detectFileLanguage(session: Session, files: readonly TextFile[]): Promise<Language> {
+export function detectFileLanguage(
+  session: Session,
+  files: readonly TextFile[],
+): Promise<Language> {
   return session.broadcast(async () => {
     const words: string[] = [];
     const sampled = files.slice(0, sampleFiles);
@@ -39,25 +41,16 @@ function detectFileLanguage(session: Session, files: readonly TextFile[]): Promi
   });
 }
 
-/** Resolves the stop words. `requested` is a language, a file or 'none'; by default the language is detected. */
-export async function resolveStopWords(
-  session: Session,
-  requested: string | undefined,
-  files: readonly TextFile[],
-): Promise<readonly string[]> {
-  if (requested === 'none') return [];
-  const language = requested ?? (await detectFileLanguage(session, files));
-  return isLanguage(language) ? listStopWords(language) : readVocabulary(session, language);
-}
-
 const estimateWordCount = (bytes: number) => Math.min(limits.wordsMax, Math.ceil(bytes / 3 + 1024));
 
 /** Creates the word table. Returns `known`, the given vocabulary, and `stops`, the first index after the stop words. */
 export async function createLexicon(
   session: Session,
   probes: readonly Pick<Probe, 'path' | 'bytes' | 'typed'>[],
-  options: TextOptions & {
+  options: Pick<TextOptions, 'minLength'> & {
     readonly known: readonly string[];
+    /** Default: those of the detected language, or none for tags. */
+    readonly stopWords?: readonly string[];
     /** Also count pairs of adjacent words (bigrams). */
     readonly pairs?: boolean;
     /** Count numbers as words. They help to tell rows apart, but say nothing about a topic. */
@@ -67,12 +60,14 @@ export async function createLexicon(
   },
 ) {
   const { minLength = MIN_WORD_LENGTH, known, separator } = options;
-  const stopWords = separator === undefined ? options.stopWords : 'none';
+  const {
+    stopWords = separator === undefined
+      ? listStopWords(await detectFileLanguage(session, probes))
+      : [],
+  } = options;
   const pairs = options.pairs ?? known.some(isBigram);
   const keep = new Set(known);
-  const stop = (await resolveStopWords(session, stopWords, probes)).filter(
-    (word) => !keep.has(word),
-  );
+  const stop = stopWords.filter((word) => !keep.has(word));
   const bytes = sumBy(probes, countTextBytes);
   const fixedCount = known.length + stop.length;
   const table = await session.ask({

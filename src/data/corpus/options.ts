@@ -6,8 +6,8 @@ import type { Preprocessing } from '../preprocessing.ts';
 
 /** Options that divide texts into documents and words. */
 export type TextOptions = {
-  /** Words to leave out: a language such as `'german'`, `'none'`, or the path of a file with one word per line. Default: the detected language. */
-  readonly stopWords?: string | undefined;
+  /** Words to leave out: a list, a language such as `'german'`, `'none'`, or the path of a file with one word per line. Default: the detected language. */
+  readonly stopWords?: string | readonly string[] | undefined;
   /** Minimum document frequency of a word: a number of documents, or a fraction below 1. Default: 2. */
   readonly minDf?: number | undefined;
   /** Maximum document frequency of a word: a fraction up to 1, or a larger number of documents. Default: 1, all. */
@@ -34,7 +34,7 @@ export type CorpusOptions = LoadOptions &
      * words are counted. Default: built from the documents.
      */
     readonly vocabulary?: string | undefined;
-    /** The column of a table with the text, by name or 0-based index. Default: `'text'`. */
+    /** The column of a table with the text, by name or 0-based index. Default: detected. */
     readonly textColumn?: string | undefined;
     /** The column with each document's date or year. Default: `'date'` or `'year'`, if present. */
     readonly dateColumn?: string | undefined;
@@ -46,6 +46,10 @@ export type CorpusOptions = LoadOptions &
     readonly several?: boolean | undefined;
     /** The training set. Words outside its vocabulary are skipped and counted. */
     readonly like?: Preprocessing<'corpus'> | undefined;
+    /** Default: in French and Italian. */
+    readonly dropsElisions?: boolean | undefined;
+    /** For a checkpoint of an earlier release: elisions stay, and the files of words are taken verbatim. */
+    readonly keepsRawWords?: boolean | undefined;
     /** With `like`: the documents are the batch of a warm start. Their new words and classes are appended. */
     readonly extend?: boolean | undefined;
   };

@@ -3,7 +3,7 @@
 //
 //   ln (p_ab / (p_a p_b)) / −ln p_ab        p: shares of all words; 0: by chance, 1: never apart
 import type { Session } from '../load/session.ts';
-import { WORD_PATTERN } from '../parse/word.ts';
+import { dropElisions, WORD_PATTERN } from '../parse/word.ts';
 import { rereadLines } from './reread.ts';
 import { incrementCount } from '../../base/lists.ts';
 
@@ -53,15 +53,16 @@ function selectPhrases({ words, pairs, total }: Counts): readonly string[] {
 export function findPhrases(
   session: Session,
   paths: readonly string[],
-  stopWords: readonly string[],
+  rules: { readonly stopWords: readonly string[]; readonly dropsElisions: boolean },
 ): Promise<readonly string[]> {
   return session.broadcast(async () => {
-    const stop = new Set(stopWords);
+    const stop = new Set(rules.stopWords);
     const counts: Counts = { words: new Map(), pairs: new Map(), total: 0 };
     let chunks = 0;
     for (const path of paths) {
       for await (const lines of rereadLines(session, path)) {
-        for (const line of lines) countLine(counts, line, stop);
+        for (const line of lines)
+          countLine(counts, rules.dropsElisions ? dropElisions(line) : line, stop);
         if (++chunks > MAX_CHUNKS) return selectPhrases(counts);
       }
     }

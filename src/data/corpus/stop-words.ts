@@ -95,6 +95,10 @@ export const languages = Object.keys(lists) as readonly Language[];
 
 export const isLanguage = (name: string): name is Language => Object.hasOwn(lists, name);
 
+/** True if the option `stopWords` names a file. */
+export const isStopWordFile = (value: unknown): value is string =>
+  typeof value === 'string' && value !== 'none' && !isLanguage(value);
+
 export const listStopWords = (language: Language): readonly string[] => [
   ...new Set(lists[language].flatMap((part) => part.split(' '))),
 ];

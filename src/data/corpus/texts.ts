@@ -14,9 +14,10 @@ import { textColumnNames } from '../probe/documents.ts';
 import { ALL_DATE_FORMS, listDateWarnings, chooseDateForms } from './dates.ts';
 import { findDocumentColumns } from './columns.ts';
 import { labelBlocks, selectLocalDocuments, type RawCorpus } from './blocks.ts';
-import { MAX_DF, MIN_DF, assignWordIds, createLexicon, resolveStopWords } from './lexicon.ts';
+import { MAX_DF, MIN_DF, assignWordIds, createLexicon } from './lexicon.ts';
 import { findPhrases } from './phrases.ts';
 import { previewCorpus } from './size-preview.ts';
+import { expandStopWords, resolveTextRules } from './text-rules.ts';
 import { readVocabulary } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
 import { completeShare } from '../load/shares.ts';
@@ -30,8 +31,11 @@ const areLabelled = ({ label, folderClasses }: CorpusOptions) =>
   label !== undefined || folderClasses === true;
 
 /** The given vocabulary, from the training data or from a file. */
-async function readKnownWords(session: Session, { like, vocabulary }: CorpusOptions) {
-  if (like === undefined) return readVocabulary(session, vocabulary);
+async function readKnownWords(
+  session: Session,
+  { like, vocabulary, keepsRawWords }: CorpusOptions,
+) {
+  if (like === undefined) return readVocabulary(session, vocabulary, keepsRawWords !== true);
   if (like.vocabulary.length > 0) return like.vocabulary;
   const rule = 'raw text needs the training vocabulary, but the model only has word indices';
   throw new SystemError('ERR_CONFIG', msg`${rule}; train with --vocabulary`);
@@ -43,15 +47,19 @@ async function readKnownWords(session: Session, { like, vocabulary }: CorpusOpti
  */
 const lenientFlags = { dates: DATES, labels: LABELS };
 
-/** Warns if the text column was guessed from the length of its cells. */
+/** Warns if the header was guessed, or the text column from the length of its cells. */
 function warnOfGuessedText(probe: Probe, options: CorpusOptions): readonly Message[] {
   const { names, fields, doubts } = probe.shape as CsvShape;
   const { textField: text } = findDocumentColumns(probe, options);
   const name = names[text] ?? '';
-  if (options.textColumn !== undefined || textColumnNames.includes(name.toLowerCase())) return [];
-  if (fields === 1) return doubts;
+  const trained = options.like?.textRules?.column?.name.toLowerCase();
+  const isKnown = [trained, ...textColumnNames].includes(name.toLowerCase());
+  if (options.textColumn !== undefined || isKnown || fields === 1) return doubts;
   const which = name === '' ? `${text} (counted from 0)` : name;
-  return [msg`using column ${which}, which has the longest text; override with --text-column`];
+  return [
+    msg`using column ${which}, which has the longest text; override with --text-column`,
+    ...doubts,
+  ];
 }
 
 /** Warns of invalid dates and labels, which count as missing. `isLeftOut`: the whole label column is dropped. */
@@ -126,7 +134,7 @@ async function readLines(
   const { isLeftOut = false, ...labelled } = await labelBlocks(session, parsed, labels);
   const warnings = [
     ...(isTable ? warnOfGuessedText(first, options) : []),
-    ...listTidyNotes(probes),
+    ...listTidyNotes(probes, parsed.rowCounts.skipped),
     ...listDateWarnings(notes),
     ...warnOfInvalidCells(first, options, { notes, isLeftOut }),
     ...labelled.warnings,
@@ -152,12 +160,12 @@ async function resolvePhrases(
   session: Session,
   probes: Probes,
   known: readonly string[],
-  stopWords?: string,
+  rules: Parameters<typeof findPhrases>[2],
 ) {
   const pairs = known.filter((word) => /^[^-]+-[^-]+$/.test(word));
   if (known.length > 0) return pairs.map((word) => word.replace('-', ' '));
   const paths = probes.map(({ path }) => path);
-  return findPhrases(session, paths, await resolveStopWords(session, stopWords, probes));
+  return findPhrases(session, paths, rules);
 }
 
 export async function loadTexts(
@@ -165,16 +173,22 @@ export async function loadTexts(
   probes: Probes,
   options: CorpusOptions,
 ): Promise<RawCorpus> {
-  const { like, stopWords, phrases: isPhrased = like?.phrases === true } = options;
+  const { like, phrases: isPhrased = like?.phrases === true } = options;
   const known = await readKnownWords(session, options);
-  const lexicon = await createLexicon(session, probes, { ...options, known });
+  const textRules = await resolveTextRules(session, probes, { ...options, known });
+  const stopWords = expandStopWords(textRules.stopWords);
+  const { dropsElisions = false } = textRules;
+  const lexicon = await createLexicon(session, probes, { ...options, known, stopWords });
   const phrases = isPhrased && {
-    phrases: (await resolvePhrases(session, probes, known, stopWords)).join('\n'),
+    phrases: (await resolvePhrases(session, probes, known, { stopWords, dropsElisions })).join(
+      '\n',
+    ),
   };
   const rules: TextRules = {
     kind: 'text',
     table: lexicon.table,
     cut: segmentsWords(options),
+    dropsElisions,
     ...phrases,
   };
   const read = await readLines(session, probes, rules, options);
@@ -186,6 +200,7 @@ export async function loadTexts(
   return {
     ...read,
     base: 0,
+    textRules,
     ...(isPhrased && { phrases: true }),
     vocabulary,
     shift,

@@ -1,26 +1,37 @@
-// Reads a vocabulary file: one word per line, in the order of the corpus's word indices.
+// Reads files with one word per line: stop words, and vocabularies, which are in the order of the corpus's word indices.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import { decodeFile, readFileBytes } from '#node/data/convert/document';
 import type { Session } from '../load/session.ts';
+import { foldWord, stripInvisibles } from '../parse/word.ts';
 import { upTo } from '../../base/lists.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 
-/** Splits a word list into trimmed lines, ignoring trailing empty lines. */
-function splitWordLines(text: string): string[] {
-  const lines = text.replace(/\s+$/, '');
-  return lines === '' ? [] : lines.split('\n').map((line) => line.trim());
+/** The trimmed lines of a file, without trailing empty ones. All hosts get those of rank 0. */
+export function readWordLines(session: Session, path: string): Promise<readonly string[]> {
+  const { files, opening, notify } = session;
+  return session.broadcast(async () => {
+    const bytes = await readFileBytes(path, await files.fetchFile(path));
+    const text = await decodeFile(bytes, { path, encoding: opening.encoding, notify });
+    return text.trim() === ''
+      ? []
+      : text
+          .trimEnd()
+          .split('\n')
+          .map((line) => line.trim());
+  });
 }
 
-async function readWords(
-  { files, opening, notify }: Session,
-  path: string,
-): Promise<readonly string[]> {
-  const bytes = await readFileBytes(path, await files.fetchFile(path));
-  const words = splitWordLines(
-    await decodeFile(bytes, { path, encoding: opening.encoding, notify }),
-  );
+/** Spells an entry of a user's list as the words of texts are spelled. */
+export const normalizeWord = (entry: string): string =>
+  foldWord(stripInvisibles(entry.normalize('NFC')).trim());
+
+/** `areTexts`: the words are looked up in raw texts, so their spelling is normalized, and their lines do not matter. */
+export async function readVocabulary(session: Session, path?: string, areTexts = false) {
+  if (path === undefined) return [];
+  const lines = await readWordLines(session, path);
+  const words = areTexts ? [...new Set(lines.map(normalizeWord).filter(Boolean))] : lines;
   const seen = new Map<string, number>();
   for (const [i, word] of words.entries()) {
     const lineError = (rule: string) => positionedError(path, i + 1, 1, rule, quoteExcerpt(word));
@@ -33,12 +44,6 @@ async function readWords(
   }
   if (words.length > 0) return words;
   throw new SystemError('ERR_DATA', `${path}:1:1: the vocabulary is empty; found nothing`);
-}
-
-/** The file's words, the same on all hosts: rank 0 reads them. */
-export async function readVocabulary(session: Session, path?: string): Promise<readonly string[]> {
-  if (path === undefined) return [];
-  return session.broadcast(() => readWords(session, path));
 }
 
 /** For files with another vocabulary: allocates a map from their word indices to indices in `known`. */

@@ -96,6 +96,8 @@ export type TextRules = {
   readonly table: number;
   /** Segment scripts without spaces (segment-words.ts). False for older models, which treat a run as one word. */
   readonly cut: boolean;
+  /** See `dropElisions` in word.ts. */
+  readonly dropsElisions?: boolean;
   /** Word pairs to join into one word, one `a b` per line: see phrases.ts. */
   readonly phrases?: string;
   readonly fields?: TextFields;

@@ -6,7 +6,7 @@
 import type { ParseRules } from './rules.ts';
 import type { LoaderThread } from './thread.ts';
 import type { LineBatch } from './kernel.ts';
-import { WORD_PATTERN } from './word.ts';
+import { dropElisions, WORD_PATTERN } from './word.ts';
 
 /** Flag in `notes`: the text contains a script without spaces. */
 export const SEGMENTED_FLAG = 1 << 20;
@@ -140,21 +140,23 @@ export function createCellSegmenter(
 }
 
 /**
- * Joins phrases and segments words. The rewritten lines are placed in scratch after the original text, and the kernel
+ * Drops elisions, joins phrases and segments words. The rewritten lines are placed in scratch after the original text, and the kernel
  * output goes after them.
  */
 export function segmentLines(lines: LineBatch): LineBatch {
   const { thread, task, begin, end, done } = lines;
-  const phrases = task.rules.kind === 'text' ? task.rules.phrases : undefined;
+  const { phrases, dropsElisions = false } = task.rules.kind === 'text' ? task.rules : {};
+  const isRewritten = dropsElisions || phrases !== undefined;
   const maySegment = needsSegmenting(task.rules) && mayHaveRuns(thread, begin, end);
-  if (!maySegment && phrases === undefined) return lines;
+  if (!maySegment && !isRewritten) return lines;
   const { bytes, scratch, textEnd } = thread;
   const text = bytes.toString('utf8', begin - scratch, end - scratch);
   const hasRuns = maySegment && text.search(RUN) >= 0;
   if (hasRuns) done.notes |= SEGMENTED_FLAG;
-  else if (phrases === undefined) return lines;
+  else if (!isRewritten) return lines;
   const transform = (original: string) => {
-    const joined = phrases === undefined ? original : joinPhrases(original, phrases);
+    const plain = dropsElisions ? dropElisions(original) : original;
+    const joined = phrases === undefined ? plain : joinPhrases(plain, phrases);
     return hasRuns ? segmentTextCached(joined) : joined;
   };
   const { by, fields: cut = [] } = findTextFields(task.rules) ?? {};
@@ -163,7 +165,7 @@ export function segmentLines(lines: LineBatch): LineBatch {
     .map((field) => stored?.origins[field] ?? field)
     .filter((from) => typeof from === 'number');
   const transformLine = (line: string) => {
-    if (phrases === undefined && line.search(RUN) < 0) return line;
+    if (!isRewritten && line.search(RUN) < 0) return line;
     return mapFields(line, String.fromCharCode(by!), fields, transform);
   };
   const words = by === undefined ? transform(text) : text.replace(/[^\n]+/g, transformLine);

@@ -14,6 +14,20 @@ export const stripInvisibles = (text: string): string =>
     .replace(/\u00ad|\u2060|\ufe0f|\ufeff/g, '')
     .replace(/[\ufb00-\ufb06]/g, (sign) => sign.normalize('NFKC'));
 
+/** Lower-cases letter by letter, as a lookup table would. So Σ becomes σ even at the end of a word. */
+const lowerCase = (word: string) =>
+  Array.from(word, (letter) => String.fromCodePoint(letter.toLowerCase().codePointAt(0)!)).join('');
+
+/** The spelling of a word in a vocabulary. */
+export const foldWord = (word: string): string =>
+  lowerCase(word).replaceAll('’', "'").replaceAll('‐', '-');
+
+const ELISION =
+  /(?<![\p{L}\p{M}\p{N}])(?:[cdjlmnst]|(?:jus|lors|puis|quoi)?qu|(?:a|da|de|ne|que|su)ll|quest|un)['’](?=\p{L})/giu;
+
+/** Removes the elided articles, pronouns and prepositions of French and Italian: l'eau, qu'il, dell'acqua. */
+export const dropElisions = (text: string): string => text.replace(ELISION, '');
+
 /** True for words that only occur in HTML markup. If a vocabulary has one, its texts were read with their tags. */
 export const isHtmlWord = (word: string): boolean => /^(nbsp|href|br|div)$/.test(word);
 /** Removes HTML tags and entities. */

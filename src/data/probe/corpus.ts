@@ -10,6 +10,7 @@ import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import { isNumber } from './cells.ts';
 import { detectDocumentTable } from './documents.ts';
 import {
+  hasOpenCell,
   readHeadLines,
   dataStartAfter,
   type DetectedFormat,
@@ -68,9 +69,9 @@ export function detectCorpus(head: FileHead, task: ProbeTask): DetectedFormat | 
   if (leadingField !== undefined)
     return { format: 'libsvm', evidence: 'its lines have word:count' };
   const evidence = detectDocumentTable(head, task);
-  return evidence === undefined
-    ? { format: 'text', evidence: 'its lines are neither a table nor word counts' }
-    : { format: 'csv', evidence };
+  if (evidence !== undefined) return { format: 'csv', evidence };
+  if (!head.whole && hasOpenCell(lines.slice(0, 3))) return undefined;
+  return { format: 'text', evidence: 'its lines are neither a table nor word counts' };
 }
 
 /** Determines what the first field of a line holds, in a file that is known to contain word counts. */

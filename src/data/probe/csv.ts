@@ -3,6 +3,7 @@ import { matchSibling, type CsvShape } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
 import { TAG_SEPARATOR } from '../cells/lists.ts';
 import { transposeRows, isNumber } from './cells.ts';
+import { findDocumentFields } from './documents.ts';
 import { readDialect } from './dialect.ts';
 import type { Dialect } from './table-lines.ts';
 import { selectTidyRules } from '#readers/data/tidy/stage';
@@ -129,7 +130,7 @@ export function probeCsv(head: FileHead, task: ProbeTask, mayConvert = true) {
   const begin = findDataStart(head, lines, first);
   // In-memory rows from a program are always one sample each, so they need no layout.
   const layer =
-    mayConvert && task.purpose === 'samples' && (task.text ?? task.headings) === undefined
+    mayConvert && task.purpose !== 'ratings' && (task.text ?? task.headings) === undefined
       ? detectLayout(dialect, task)
       : undefined;
   // A table with a layout is probed again after its rewrite.
@@ -139,11 +140,13 @@ export function probeCsv(head: FileHead, task: ProbeTask, mayConvert = true) {
     everyLine: task.everyLine === true,
   });
   const notes = [...(dialect.tidying?.notes ?? []), ...(summary?.notes ?? [])];
-  // Documents are found again by counting lines, so none is cleared between them.
-  const cleared = task.purpose !== 'corpus' && {
+  const isCorpus = task.purpose === 'corpus';
+  const cleared = {
     comments: dialect.tidying?.comments,
     totalsAt: summary?.totalsAt,
     ...(summary?.summaryCells?.length && { summaryCells: summary.summaryCells }),
+    // Documents are not profiled, which is how other tables show the copies of their header.
+    ...(isCorpus && names.length > 1 && { header: { names, delimiter } }),
   };
   const shape: CsvShape = {
     kind: 'csv',
@@ -153,6 +156,7 @@ export function probeCsv(head: FileHead, task: ProbeTask, mayConvert = true) {
     headings: dialect.names,
     hasHeader: dialect.names.length > 0,
     ...(matchSibling(task.sibling, dialect.names) ? { texts: [] } : scanFirstRows(dialect)),
+    ...(isCorpus && findDocumentFields(dialect)),
     doubts: [...dialect.doubts, ...(duplicateWarning === undefined ? [] : [duplicateWarning])],
   };
   return {

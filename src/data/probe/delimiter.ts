@@ -27,7 +27,7 @@ const MAX_SCORED_CELLS = 1000;
 /** Number of leading lines searched for the header. */
 const HEADER_SEARCH_LINES = 10;
 /** To prefer several columns over one, at least this share of lines must have the same number of cells. */
-const EVEN_SHARE = 0.8;
+export const EVEN_SHARE = 0.8;
 
 /** Prior knowledge about a table, from the options or from a trained model. */
 export type TableHints = Pick<

@@ -1,11 +1,13 @@
-// Detects documents in a table: either one column holds the texts, or there is one column of counts per word.
+// What the rows of a table are to a topic model: a column of texts, or one column of counts per word. The cells and the
+// header are those that the probe of every table finds (dialect.ts).
 import type { CsvShape } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
-import { isNumber, selectColumn } from './cells.ts';
-import { QUOTED } from './delimiter.ts';
-import { probeCsv } from './csv.ts';
+import { isText, isFilled, isNumber, selectColumn, transposeRows } from './cells.ts';
+import { EVEN_SHARE, QUOTED } from './delimiter.ts';
 import { readDialect } from './dialect.ts';
-import { readTableLines, type FileHead } from './head.ts';
+import { readHeadLines, readTableLines, type FileHead } from './head.ts';
+import type { Dialect } from './table-lines.ts';
+import { segmentText } from '../parse/segment-words.ts';
 import { findIndices, sumBy } from '../../base/lists.ts';
 
 /** Common names of the text column. If a table has several, the first is used. */
@@ -27,106 +29,93 @@ export const textColumnNames = [
   'summary',
   'sentence',
 ];
-/** Column names that identify the header of a table of documents. */
-const documentColumnNames = [
-  ...textColumnNames,
-  'id',
-  'name',
-  'title',
-  'author',
-  'date',
-  'year',
-  'label',
-  'class',
-  'category',
-  'kind',
-  'topic',
-  'source',
-  'language',
-  'rating',
-  'stars',
-];
 /** Names of a first column that holds document ids or names. */
 const ID_COLUMN = /^(|index|id|(doc|document|file|text)[ _-]?(id|name|number)?|unnamed: 0)$/i;
-/** Minimum share of lines with as many fields as the first. The parser reports any other line as an error. */
-const EVEN_SHARE = 0.8;
-/** Minimum mean number of words per cell in a text column. Shorter cells are names, labels or keywords. */
-const TEXT_WORDS = 3;
+/** Minimum mean number of words per cell in a text column. */
+const TEXT_WORDS = 2;
+/** Of a cell, for counting its words. */
+const SAMPLE_CHARACTERS = 1000;
 
-const isDate = (text: string) => /^\d{4}-\d\d(-\d\d.*)?$/.test(text);
 const isCount = (text: string) => text === '' || isNumber(text);
 
-/** Parses the first lines as a table; undefined if only spaces separate the cells. */
-function parseHeadTable(head: FileHead, task: ProbeTask) {
-  const dialect = readDialect(readTableLines(head), { ...task, names: documentColumnNames });
-  const { delimiter } = dialect;
-  const isNamed = dialect.names.length > 0;
-  const [names = [], ...others] = isNamed ? [dialect.names, ...dialect.rows] : dialect.rows;
-  if (names.length > 1 && delimiter === ' ' && task.delimiter === undefined) return undefined;
-  const rows = others.filter((row) => row.length === names.length);
-  const isEven = rows.length > 0 && rows.length >= EVEN_SHARE * others.length;
-  return { delimiter, isNamed, names, rows, isEven };
+/** A URL, a hash or an address is one word, however long. */
+const countWords = (cell: string) =>
+  segmentText(cell.slice(0, SAMPLE_CHARACTERS))
+    .split(/[\s,;|]+/)
+    .filter((word) => /\p{L}/u.test(word)).length;
+
+/** A first line with the name of a text column is a header, however few rows follow. `task.names`: further such names. */
+export function addHeaderHints(head: FileHead, task: ProbeTask): ProbeTask {
+  const known = [...textColumnNames, ...(task.names ?? [])].map((name) => name.toLowerCase());
+  const cells = readHeadLines(head, 1)[0]?.text.split(/\s*"?[,;|\t]"?\s*|^\s*"|"?\s*$/) ?? [];
+  return { ...task, names: cells.filter((cell) => known.includes(cell.toLowerCase())) };
 }
 
-type Table = NonNullable<ReturnType<typeof parseHeadTable>>;
-
-function meanWords(cells: readonly string[]): number {
-  return sumBy(cells, (cell) => cell.split(/\s+/).length) / Math.max(1, cells.length);
+/** The columns that may hold the texts, the one with the most words first. A cell that repeats counts once. */
+function rankTextColumns(columns: readonly (readonly string[])[]) {
+  const fields = findIndices(columns, (cells) => !cells.every(isCount));
+  const ranked = fields.map((field) => {
+    const cells = [...new Set(columns[field]!.filter(isFilled))];
+    const words = sumBy(cells.filter(isText), countWords);
+    return { field, words, meanWords: words / (cells.length || 1), size: cells.join('').length };
+  });
+  return ranked.sort((a, b) => b.words - a.words || b.size - a.size);
 }
 
-function findLongestColumn(table: Table): number {
-  const lengths = table.names.map((_, field) => selectColumn(table.rows, field).join('').length);
-  return lengths.indexOf(Math.max(...lengths));
-}
-
-/** Detects a table of word counts. Returns its optional name and label columns, the only non-count columns allowed. */
-function detectCountTable(table: Table) {
-  const { names } = table;
-  const texts = findIndices(names, (_, field) => !selectColumn(table.rows, field).every(isCount));
-  if (texts.length > 2 || names.length - texts.length < 2) return undefined;
+/** The text columns of a table, or else the name and label columns of a table of word counts. */
+export function findDocumentFields(dialect: Dialect): Pick<CsvShape, 'prose' | 'counts'> {
+  const { names, columns: width } = dialect;
+  const rows = dialect.rows.filter((row) => row.length === width);
+  const ranked = rankTextColumns(transposeRows(rows, width));
+  const texts = ranked.map(({ field }) => field);
+  const prose = ranked.filter(({ meanWords }) => meanWords >= TEXT_WORDS);
   const name = texts.includes(0) || ID_COLUMN.test(names[0] ?? '') ? 0 : -1;
   const [label = -1, more] = texts.filter((field) => field !== name);
-  return more === undefined ? { name, label } : undefined;
+  const words = width - Number(name >= 0) - Number(label >= 0);
+  // Beside titles or labels of several words, counts show by their number and their zeros: stars and votes do not.
+  const countZeros = (row: readonly string[]) => row.filter((cell) => Number(cell) === 0).length;
+  const areCounts = prose.every(
+    ({ meanWords }) => words > meanWords && 2 * sumBy(rows, countZeros) > words * rows.length,
+  );
+  const isNamed = texts.some((at) => textColumnNames.includes(names[at]?.toLowerCase() ?? ''));
+  if (rows.length > 0 && words >= 2 && more === undefined && areCounts && !isNamed)
+    return { counts: { name, label } };
+  const fields = (prose.length > 0 ? prose : ranked).map(({ field }) => field);
+  return { prose: { fields: width === 1 ? [0] : fields, hasSentences: prose.length > 0 } };
 }
 
-const hasName = (names: readonly string[], known: readonly string[]) =>
-  names.some((name) => known.includes(name.toLowerCase()));
+/** True if most lines have a space after each comma or semicolon, as sentences do. */
+function isPunctuation({ delimiter, lines }: Dialect): boolean {
+  if (delimiter !== ',' && delimiter !== ';') return false;
+  const split = lines.filter(({ cells }) => cells.length > 1);
+  const unspaced = new RegExp(`${delimiter}\\S`);
+  return 2 * split.filter(({ line }) => !unspaced.test(line.text)).length > split.length;
+}
 
+/** The evidence that a file is a table. Lines of prose have separators too, and each of them is a document. */
 export function detectDocumentTable(head: FileHead, task: ProbeTask): string | undefined {
-  const table = parseHeadTable(head, task);
-  if (table === undefined || table.names.length === 0) return undefined;
-  const { delimiter, isNamed, names, rows, isEven } = table;
-  if (names.length === 1) {
-    const isColumn = isNamed || readTableLines(head).every(({ text }) => QUOTED.test(text));
+  const [lines, hints] = [readTableLines(head), addHeaderHints(head, task)];
+  const dialect = readDialect(lines, hints);
+  const { names, rows, columns, doubts } = dialect;
+  if (columns === 1) {
+    const isColumn = names.length > 0 || lines.every(({ text }) => QUOTED.test(text));
     return isColumn ? 'each of its lines is one cell' : undefined;
   }
-  if (hasName(names, ['text'])) return 'its first line names a column `text`';
-  if (!isEven) return undefined;
-  if (hasName(names, textColumnNames)) return 'its first line names a column of texts';
-  if (detectCountTable(table) !== undefined) return 'its columns are words with their counts';
-  const isText = meanWords(selectColumn(table.rows, findLongestColumn(table))) >= TEXT_WORDS;
-  const isTable =
-    task.delimiter !== undefined ||
-    delimiter === '\t' ||
-    rows.every((row) => row.some((cell) => isNumber(cell) || isDate(cell)));
-  return isText && isTable ? `all its lines have ${names.length} fields` : undefined;
-}
-
-/** The CSV shape, plus which columns hold texts or word counts. Null if the head is too short to hold a line. */
-export function probeDocuments(head: FileHead, task: ProbeTask) {
-  const table = parseHeadTable(head, task);
-  const { names = [], isEven = false } = table ?? {};
-  const hasTexts = hasName(names, textColumnNames);
-  const counts = !hasTexts && isEven ? detectCountTable(table!) : undefined;
-  // Above columns of counts, the header lists the words.
-  const words = names.some(
-    (cell, field) => field !== counts?.name && field !== counts?.label && !isCount(cell),
-  );
-  const header = task.header ?? (hasTexts || (counts && words) ? true : undefined);
-  const delimiter = table?.delimiter ?? task.delimiter;
-  const probed = probeCsv(head, { ...task, delimiter, header });
-  if (probed === null) return null;
-  const longest = probed.shape.fields === 1 ? 0 : isEven ? findLongestColumn(table!) : -1;
-  const shape: CsvShape = { ...probed.shape, longest, ...(counts !== undefined && { counts }) };
-  return { ...probed, shape };
+  if (dialect.delimiter === ' ' && task.delimiter === undefined) return undefined;
+  const even = rows.filter((row) => row.length === columns);
+  const isEven = even.length > 0 && even.length >= EVEN_SHARE * rows.length;
+  const isSeparated = task.delimiter !== undefined || !isPunctuation(dialect);
+  const hasPlainNames = names.length > 0 && names.every((name) => /^[\w.-]*$/.test(name));
+  if (hints.names!.length > 0 && (isEven || isSeparated || hasPlainNames))
+    return 'its first line names a column of texts';
+  const { counts, prose } = findDocumentFields(dialect);
+  if (counts && isEven) return 'its columns are words with their counts';
+  if (prose?.hasSentences !== true && (names.length === 0 || doubts.length > 0)) return undefined;
+  const hasValues = () =>
+    [...even[0]!.keys()].some((at) => !selectColumn(even, at).some((cell) => isText(cell)));
+  // The parser reports the uneven rows below such a header, as it does in any table.
+  const isTable = isEven
+    ? isSeparated || hasPlainNames || hasValues()
+    : isSeparated && hasPlainNames && 2 * even.length >= rows.length;
+  return isTable ? `its lines have ${columns} fields` : undefined;
 }

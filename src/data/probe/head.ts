@@ -141,47 +141,59 @@ const TABLE_LINES = 200;
 const LONG_LINES = 3;
 const LONG = 64 * 1024;
 
-/** Maximum number of lines in a quoted cell; beyond it, the quote counts as unclosed. */
-const CELL_LINES = 50;
-
 /** Usual separators of lines with quoted cells. */
 const SEPARATORS = [',', '\t', ';', '|'];
 
-/** Index after the last line of the record that starts at `from`; `from + 1` if its quotes are never closed. */
-function findRecordEnd(lines: readonly HeadLine[], from: number): number {
-  const text = lines[from]?.text ?? '';
-  if (!text.includes('"')) return from + 1;
-  const delimiter = SEPARATORS.find((separator) => findUnclosedQuote(text, separator, 0) >= 0);
+/** The separator by which a line ends inside a quoted cell. */
+const findOpenSeparator = ({ text }: HeadLine) =>
+  text.includes('"')
+    ? SEPARATORS.find((separator) => findUnclosedQuote(text, separator, 0) >= 0)
+    : undefined;
+
+export const hasOpenCell = (lines: readonly HeadLine[]): boolean => lines.some(findOpenSeparator);
+
+/** Index after the last line of the record that starts at `from`. Undefined if the lines end inside a quoted cell. */
+function findRecordEnd(lines: readonly HeadLine[], from: number): number | undefined {
+  const delimiter = findOpenSeparator(lines[from]!);
   if (delimiter === undefined) return from + 1;
-  for (const [i, line] of lines.slice(from + 1, from + CELL_LINES).entries()) {
-    const closedAt = findContinuedFieldEnd(line.text, delimiter);
-    if (closedAt === undefined) break;
-    if (closedAt >= 0 && findUnclosedQuote(line.text, delimiter, closedAt) < 0) return from + i + 2;
+  for (let at = from + 1; at < lines.length; at++) {
+    const { text } = lines[at]!;
+    const closedAt = findContinuedFieldEnd(text, delimiter);
+    if (closedAt === undefined) return from + 1;
+    if (closedAt >= 0 && findUnclosedQuote(text, delimiter, closedAt) < 0) return at + 1;
   }
-  return from + 1;
+  return undefined;
 }
 
-/** The sample of lines used to probe a table; fewer for a wide one. The lines of a multi-line cell are joined. */
+/** The sample of records used to probe a table; fewer for a wide one. The lines of a multi-line cell are joined. */
 export function readTableLines(head: FileHead): HeadLine[] {
   const [first] = readHeadLines(head, 1);
-  const maxLines = (first?.text.length ?? 0) > LONG ? LONG_LINES : TABLE_LINES;
-  const lines = readHeadLines(head, maxLines).map((line) => {
-    return { ...line, text: SEPARATORS.reduce(convertBackslashQuotes, line.text) };
-  });
+  const maxRecords = (first?.text.length ?? 0) > LONG ? LONG_LINES : TABLE_LINES;
+  const read = (maxLines: number) =>
+    readHeadLines(head, maxLines).map((line) => {
+      return { ...line, text: SEPARATORS.reduce(convertBackslashQuotes, line.text) };
+    });
+  const sample = read(maxRecords);
+  const lines = hasOpenCell(sample) ? read(Infinity) : sample;
   const records: HeadLine[] = [];
-  for (let at = 0; at < lines.length;) {
-    const end = findRecordEnd(lines, at);
-    const parts = lines.slice(at, end);
+  for (let at = 0; at < lines.length && records.length < maxRecords;) {
+    const closed = findRecordEnd(lines, at);
+    // After other such cells, the head has cut this one. Otherwise the quote may be a stray one.
+    if (closed === undefined && !head.whole && at > records.length) break;
+    const parts = lines.slice(at, closed ?? at + 1);
     const text = parts.map((part) => part.text).join(' ');
-    records.push({ ...lines[at]!, next: lines[end - 1]!.next, text });
-    at = end;
+    records.push({ ...lines[at]!, next: parts.at(-1)!.next, text });
+    at += parts.length;
   }
   return records;
 }
 
+/** Maximum number of lines in a quoted cell of ratings; beyond it, the quote counts as unclosed. */
+const CELL_LINES = 50;
+
 export function hasMultilineCells(head: FileHead): boolean {
   const lines = readHeadLines(head, TABLE_LINES);
-  return lines.some((_, at) => findRecordEnd(lines, at) > at + 1);
+  return lines.some((_, at) => (findRecordEnd(lines.slice(at, at + CELL_LINES), 0) ?? 1) > 1);
 }
 
 export function hasTable(head: FileHead): boolean {

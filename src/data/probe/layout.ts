@@ -90,6 +90,8 @@ function detectListLayout(dialect: Dialect, task: ProbeTask): TableRewriter | un
 /** The rewriter for a table; undefined if it already has one sample per line. */
 export function detectLayout(dialect: Dialect, task: ProbeTask): TableRewriter | undefined {
   const tidy = selectTidyRules(task);
+  // The other layouts are those of numbers.
+  if (task.purpose === 'corpus') return tidy?.detectQuotedLayout(dialect);
   // The other layouts change the header.
   if (matchSibling(task.sibling, dialect.names)) return tidy?.detectPivotLayout(dialect);
   return (

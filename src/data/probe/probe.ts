@@ -17,7 +17,7 @@ import {
 import { probeCsv } from './csv.ts';
 import { probeBags, probeBow, detectCorpus } from '#readers/data/probe/corpus';
 import { adoptLead } from './later-part.ts';
-import { probeDocuments } from './documents.ts';
+import { addHeaderHints } from './documents.ts';
 import { detectLibsvm, probeLibsvm } from '#readers/data/probe/libsvm';
 import { probeMtx } from '#readers/data/probe/mtx';
 import { probeRatings } from '#readers/data/probe/ratings';
@@ -123,7 +123,8 @@ const shapeProbes: Record<
 > = {
   idx: probeIdx,
   mtx: probeMtx,
-  csv: (head, task) => (task.purpose === 'corpus' ? probeDocuments : probeCsv)(head, task),
+  csv: (head, task) =>
+    probeCsv(head, task.purpose === 'corpus' ? addHeaderHints(head, task) : task),
   ratings: probeRatings,
   bow: probeBow,
   'lda-c': (head) => probeBags(head, 'lda-c'),

@@ -86,8 +86,8 @@ export type CsvShape = {
   readonly hasTags?: true;
   /** Warnings about guesses, each with the option that overrides it. */
   readonly doubts: readonly Message[];
-  /** Documents: index of the column with the longest texts; −1 if the lines differ in their number of fields. */
-  readonly longest?: number;
+  /** Documents: the columns that may hold the texts, the one with the most words first. `hasSentences`: not just single words. */
+  readonly prose?: { readonly fields: readonly number[]; readonly hasSentences: boolean };
   /** Documents as word counts: indices of the name column and the label column; −1 if absent. */
   readonly counts?: { readonly name: number; readonly label: number };
 };

@@ -16,7 +16,7 @@ export type Tidying = {
   readonly totalsAt?: readonly number[] | undefined;
   /** If every line is a row: the texts in the totals and notes that training would drop. */
   readonly summaryCells?: readonly string[] | undefined;
-  /** Set if copies of the header must be cleared from the text, because the file's columns are rearranged. */
+  /** Set if copies of the header must be cleared from the text, because the file's columns are rearranged, or are documents. */
   readonly header?: { readonly names: readonly string[]; readonly delimiter: string };
 };
 

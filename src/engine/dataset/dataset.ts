@@ -379,6 +379,13 @@ export type CorpusBlock = {
   readonly target: number;
 };
 
+/** A column of the training table, by which later tables are read. `name` is '' if it has none. */
+export type TrainedColumn = {
+  readonly name: string;
+  readonly at: number;
+  readonly columns: number;
+};
+
 /** A set of documents. Empty documents are kept. */
 export type Corpus = {
   /** Tells a corpus from other data sets. */
@@ -413,8 +420,16 @@ export type Corpus = {
   readonly unknownClasses?: readonly string[];
   /** The positive class. */
   readonly wanted?: string;
-  /** The table column that had the labels; `name` is '' if it has none. Later tables are read the same way. */
-  readonly labelColumn?: { readonly name: string; readonly at: number; readonly columns: number };
+  /** The table column that had the labels. */
+  readonly labelColumn?: TrainedColumn;
+  /** How raw texts became words. Later texts are read the same way. */
+  readonly textRules?: {
+    readonly column?: TrainedColumn;
+    /** A language, `none`, or the words. */
+    readonly stopWords: string | readonly string[];
+    /** Articles such as that of l'eau are dropped. */
+    readonly dropsElisions?: true;
+  } & Partial<Readonly<Record<'minDf' | 'maxDf' | 'minLength', number>>>;
   /** Parquet values are read as before version 1.0, for a model or checkpoint of that time. */
   readonly legacyTypes?: true;
   /** Multi-label: each class is a set of labels, such as "1,2". Later documents may have other sets. */

@@ -43,6 +43,8 @@ const readingChanges = [
   'numberedParts',
   // Encodings are not guessed.
   'namedEncodings',
+  // Stop words and vocabularies are normalized as texts are, and elided articles are dropped.
+  'normalizedWords',
 ] as const;
 
 export type Change = (typeof trainingChanges | typeof readingChanges)[number];
@@ -88,6 +90,7 @@ function upgradeReading(
     ...(predates('unreadableCells') && { ignoresSigns: true, imputesUnreadable: true }),
     ...(predates('unixTimes') && { keepsUnixTimes: false }),
     ...(predates('numberedParts') && { keepsUnnamedParts: true }),
+    ...(predates('normalizedWords') && { keepsRawWords: true }),
     ...(predates('skipRules') && { examinesSkippedRows: true }),
   };
 }

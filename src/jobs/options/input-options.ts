@@ -1,5 +1,6 @@
 // The options for reading data, of all jobs: see train-options.ts. The estimator classes share those of tables.
 import { SystemError } from '../../base/errors.ts';
+import { isString, type OptionType } from '../../base/option-types.ts';
 import { formats } from '../../data/probe/shapes.ts';
 import {
   choice,
@@ -127,6 +128,11 @@ const phrases = switchFlag(
 /** The library nests these in `table`. */
 export const tableOptions = { ...columnOptions, phrases };
 
+export const stopWordsType: OptionType = [
+  "a list of words, a language, 'none' or the path of a file",
+  (value) => [value].flat().every(isString),
+];
+
 /** Options that select the words of documents. A model saves their effect. */
 export const wordOptions = {
   stopWords: text('stop words: a language such as german, none, or a file', {
@@ -145,7 +151,7 @@ export const wordOptions = {
 export const corpusOptions = {
   textColumn: text('text column of a table, by name or number', {
     placeholder: 'COLUMN',
-    defaultText: 'text',
+    defaultText: 'by its name, else the one with the most words',
   }),
   dateColumn: text('date column of the documents: year, YYYY-MM or YYYY-MM-DD', {
     placeholder: 'COLUMN',

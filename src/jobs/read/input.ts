@@ -117,6 +117,7 @@ export type ReadContext = Pick<
   | 'keepsUnnamedParts'
   | 'several'
 > &
+  Pick<CorpusOptions, 'keepsRawWords'> &
   Pick<RatingsOptions, 'values' | 'repeated' | 'keepsEvents' | 'everyLine'> & {
     readonly host: JobHost;
     readonly pool: LoaderPool;
@@ -245,10 +246,11 @@ export async function readRatings(
 }
 
 function createCorpusOptions(context: ReadContext): CorpusOptions {
-  const { partitions, whole, several, labels, input, observer } = context;
+  const { partitions, whole, several, labels, input, observer, keepsRawWords } = context;
   return {
     ...createReadOptions(context),
     ...input.corpus,
+    keepsRawWords,
     observer,
     partitions,
     whole,

@@ -4,7 +4,7 @@ import { basename, resolve } from 'node:path';
 import { throwConfigError } from '../../base/errors.ts';
 import { quoteForShell } from '../../base/format.ts';
 import { codeOptions, isProgramPath, mapStoredCode } from '../../base/program-path.ts';
-import { isLanguage } from '../../data/corpus/stop-words.ts';
+import { isStopWordFile } from '../../data/corpus/stop-words.ts';
 import {
   absolutePath,
   isAddress,
@@ -44,10 +44,9 @@ function mapInputPaths(input: InputOptions, rename: Rename): InputOptions {
   const { corpus } = input;
   if (corpus === undefined) return input;
   const { vocabulary, stopWords } = corpus;
-  const isFile = stopWords !== undefined && stopWords !== 'none' && !isLanguage(stopWords);
   const files = {
     ...(vocabulary !== undefined && { vocabulary: rename(vocabulary, 'vocabulary') }),
-    ...(isFile && { stopWords: rename(stopWords, 'stopWords') }),
+    ...(isStopWordFile(stopWords) && { stopWords: rename(stopWords, 'stopWords') }),
   };
   return { ...input, corpus: { ...corpus, ...files } };
 }

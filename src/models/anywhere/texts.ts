@@ -1,5 +1,6 @@
 // Topic models for single texts: a text is read like the first document of a file.
 import { configError, SystemError } from '../../base/errors.ts';
+import { dropElisions } from '../../data/parse/word.ts';
 import { createTensorLookup } from '../store/tensors.ts';
 import { formatLabelSet } from '../topics/medlda/predict-labels.ts';
 import { createClassScorer, createTopicPredictor } from '../topics/one-row.ts';
@@ -17,6 +18,7 @@ type Metadata = {
   /** Multi-label: documents and predictions have sets of labels, written as "1,2". */
   readonly sets?: boolean;
   readonly cut?: boolean;
+  readonly textRules?: { readonly dropsElisions?: true };
   /** Number of passes whose counts medlda has added up. */
   readonly samples?: number;
 };
@@ -39,6 +41,7 @@ function expandCounts(counts: ArrayLike<number>, words: number): number[] {
 function createDocumentReader({
   vocabulary,
   cut,
+  textRules,
   words,
 }: Metadata): (document: RowInput) => number[] {
   const indexByWord = new Map(vocabulary.map((word, i) => [word, i]));
@@ -48,7 +51,8 @@ function createDocumentReader({
       return expandCounts(document, words);
     }
     if (typeof document === 'string' && indexByWord.size > 0) {
-      const known = tokenize(document).flatMap((word) => indexByWord.get(word) ?? []);
+      const text = textRules?.dropsElisions ? dropElisions(document) : document;
+      const known = tokenize(text).flatMap((word) => indexByWord.get(word) ?? []);
       return known.sort((a, b) => a - b);
     }
     const what = indexByWord.size > 0 ? 'a text, or ' : '';

@@ -3,6 +3,7 @@ import type { WordsColumn } from '../../engine/dataset/schema.ts';
 import { splitTags } from '../../data/cells/multi-value.ts';
 import { segmentText } from '../../data/parse/segment-words.ts';
 import {
+  foldWord,
   isLongEnough,
   isBigram,
   isHtmlWord,
@@ -11,10 +12,6 @@ import {
   WORD_PATTERN,
 } from '../../data/parse/word.ts';
 
-/** Lower-cases letter by letter, as a lookup table would. So Σ becomes σ even at the end of a word. */
-const lowerCase = (word: string) =>
-  Array.from(word, (letter) => String.fromCodePoint(letter.toLowerCase().codePointAt(0)!)).join('');
-
 /** Splits texts into words by the rules of the model's vocabulary. `cut`: also segments scripts such as Chinese. */
 export function createTokenizer(vocabulary: readonly string[], cut: boolean | undefined) {
   const hasTags = vocabulary.some(isHtmlWord);
@@ -22,7 +19,7 @@ export function createTokenizer(vocabulary: readonly string[], cut: boolean | un
     const segmented = cut ? segmentText(text) : text;
     const tokens =
       stripInvisibles(hasTags ? segmented : stripHtml(segmented)).match(WORD_PATTERN) ?? [];
-    return tokens.map((word) => lowerCase(word).replaceAll('’', "'").replaceAll('‐', '-'));
+    return tokens.map(foldWord);
   };
 }
 

@@ -72,6 +72,7 @@ function needsFormat9(facts: AnyFacts): boolean {
   const members = facts['combiner'] === undefined ? [] : (facts as EnsembleFacts).members;
   return (
     (facts['rangeFactor'] ?? facts['hasRangeFactors'] ?? facts.hasRemainders) !== undefined ||
+    facts.textRules?.dropsElisions === true ||
     (facts.baseMargin?.isNegated ?? findListedOffset(facts) === 'exposure') ||
     members.some((member) => (member.facts.baseMargin ?? member.facts.exposure) !== undefined) ||
     (facts.schema?.named === false &&

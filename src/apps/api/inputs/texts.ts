@@ -7,7 +7,7 @@ import { createPacer, forEachInTurn } from '../hosts/slices.ts';
 import { readOnHost, tableName } from '../tables/load-table.ts';
 import { forEachRow, isStream } from '../tables/sources.ts';
 import type { TextOptions } from '../../../data/corpus/options.ts';
-import { corpusOptions, wordOptions } from '../../../jobs/options/input-options.ts';
+import { corpusOptions, stopWordsType, wordOptions } from '../../../jobs/options/input-options.ts';
 import { toOptionKeys, warnOnce, type OptionKeys } from '../options/resolve-options.ts';
 import { tableInternals, type DataTable } from '../tables/data-table.ts';
 import { findIndices, upTo } from '../../../base/lists.ts';
@@ -40,10 +40,10 @@ type Counts = { readonly words: number; readonly entries: readonly (readonly [nu
 /** Texts, or rows of word counts. */
 export type Documents = readonly (string | Counts)[];
 
-export const textOptionKeys: OptionKeys<TextOptions> = toOptionKeys({
-  ...wordOptions,
-  phrases: corpusOptions.phrases,
-});
+export const textOptionKeys: OptionKeys<TextOptions> = {
+  ...toOptionKeys({ ...wordOptions, phrases: corpusOptions.phrases }),
+  stopWords: stopWordsType,
+};
 
 /** Length of text that is encoded at a time. */
 const CHUNK_CHARACTERS = 1 << 16;

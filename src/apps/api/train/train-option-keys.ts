@@ -1,7 +1,12 @@
 // The keys of the options of `train`, with their synonyms.
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { isString, requireType } from '../../../base/option-types.ts';
-import { corpusOptions, ratingOptions, tableOptions } from '../../../jobs/options/input-options.ts';
+import {
+  corpusOptions,
+  ratingOptions,
+  stopWordsType,
+  tableOptions,
+} from '../../../jobs/options/input-options.ts';
 import { flattenTable } from '../../../jobs/options/option.ts';
 import { launchOptions, searchOptions, trainOptions } from '../../../jobs/options/train-options.ts';
 import { catalogue } from '../../../models/catalogue.ts';
@@ -51,7 +56,7 @@ const trainKeys: OptionKeys<TrainCallOptions, Synonym> = {
   imageSize: { width: true, height: true },
   table: toOptionKeys(tableOptions),
   ratings: toOptionKeys(ratingOptions),
-  texts: toOptionKeys(corpusOptions),
+  texts: { ...toOptionKeys(corpusOptions), stopWords: stopWordsType },
   checkpoint: checkpointKeys,
 };
 

@@ -1,6 +1,6 @@
 // The metadata that is saved with a model, under the key `facts` of model.json. This file has the facts that code outside
 // a model's family reads. Each family adds its own, in a type such as `FmFacts`. Their names are stored keys.
-import type { ColumnOffset, ImageShape, Storage } from '../../../engine/dataset/dataset.ts';
+import type { ColumnOffset, Corpus, ImageShape, Storage } from '../../../engine/dataset/dataset.ts';
 import type { Schema } from '../../../engine/dataset/schema.ts';
 import type { OperatingPoint } from '../../metrics/positive-class.ts';
 
@@ -77,6 +77,7 @@ export type SharedFacts = Partial<ColumnFacts & IdFacts> & {
   readonly ranges?: FeatureRanges;
   /** The weight of the rows of all trainings so far. A warm start weighs its batch against it. */
   readonly seenWeight?: number;
+  readonly textRules?: Corpus['textRules'];
   /** Ratings or texts are read by the type rules of version 0.1.0. */
   readonly legacyTypes?: boolean;
 

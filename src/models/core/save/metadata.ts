@@ -11,6 +11,7 @@ const corpusMetadata = (data: Corpus) => ({
   ...classMetadata(data),
   vocabulary: data.vocabulary,
   ...(data.cut && { cut: data.cut }),
+  ...(data.textRules && { textRules: data.textRules }),
   ...(data.legacyTypes && { legacyTypes: true }),
 });
 

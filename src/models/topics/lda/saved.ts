@@ -42,6 +42,7 @@ export const corpusFacts = (data: Corpus) => ({
   ...(data.cut && { cut: data.cut }),
   ...(data.legacyTypes && { legacyTypes: true }),
   ...(data.phrases && { phrases: data.phrases }),
+  ...(data.textRules && { textRules: data.textRules }),
   ...(data.labelColumn && { labelColumn: data.labelColumn }),
 });
 
