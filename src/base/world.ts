@@ -12,6 +12,8 @@ export type GatherOptions = Link & {
   readonly from?: number;
   /** With `from`, makes it a message between two hosts. Other hosts need not call; if they do, they get nothing. */
   readonly to?: number;
+  /** The ranks that take part, if not all do. The loss of any other host is ignored. */
+  readonly among?: readonly number[];
   /** The workers compute meanwhile, so the wait is no idle time. */
   readonly isBackground?: boolean;
 };
@@ -21,8 +23,15 @@ export const selectMessage = (bytes: Uint8Array, to: number, { ends }: GatherOpt
   ends === undefined ? bytes : bytes.subarray(ends[to - 1] ?? 0, ends[to]);
 
 /** True if an `allGather` has a message from one host to the other. */
-export const hasMessage = (sender: number, receiver: number, { from, to }: GatherOptions = {}) =>
-  sender !== receiver && (from ?? sender) === sender && (to ?? receiver) === receiver;
+export const hasMessage = (
+  sender: number,
+  receiver: number,
+  { from, to, among }: GatherOptions = {},
+) =>
+  sender !== receiver &&
+  (from ?? sender) === sender &&
+  (to ?? receiver) === receiver &&
+  among?.includes(receiver) !== false;
 
 export type World = Link & {
   readonly rank: number;
@@ -39,6 +48,8 @@ export type World = Link & {
   readonly plannedSize?: number;
   /** Partitions by rank, if work has been moved between the hosts: see assignment.ts. */
   readonly shares?: readonly number[] | undefined;
+  /** Set if other hosts of the job have been left out: the ranks with which these have joined. */
+  readonly joinedRanks?: readonly number[] | undefined;
   /**
    * Gathers the bytes of the other hosts, indexed by rank. Every host calls it with the same `name`. The buffer of
    * `bytes` may be detached, and this host's own entry may be empty.
@@ -55,6 +66,8 @@ export type World = Link & {
    * @throws its read error; ERR_PEER_LOST when it is gone.
    */
   readRemote(file: HostFile, from: number, bytes: number): Promise<Uint8Array>;
+  /** The time until a host has answered a probe, in ms. Absent if hosts have not joined. @throws ERR_PEER_LOST */
+  readonly ping?: ((rank: number) => Promise<number>) | undefined;
 };
 
 export function singleHostWorld(threads: number): World {

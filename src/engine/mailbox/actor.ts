@@ -10,7 +10,7 @@ import type { LinkStatistics } from '../transport/network.ts';
 import { joinMesh, type Mesh, type MeshOptions } from '../transport/tcp/mesh.ts';
 import { createActor, type Actor, type Boot, type Outcome } from '../runtime/actor.ts';
 import { PacketDispatcher } from './dispatcher.ts';
-import { measureRoundTrip } from './ping.ts';
+import { measureRoundTrip, timeProbe } from './ping.ts';
 import type { Participant } from './participant.ts';
 import type { ClockStatus } from './clock-status.ts';
 import { runMailbox, type MailboxSummary } from './run.ts';
@@ -63,6 +63,8 @@ export type MailboxActor = Actor<MailboxSummary> & {
   ): Promise<Outcome<readonly Uint8Array[]>>;
   /** The round trip to the next rank. Together, these links cross every border between two sites. */
   measureLink(): Promise<Outcome<number>>;
+  /** See World.ping. */
+  ping(rank: number): Promise<Outcome<number>>;
   /** See World.readRemote. */
   read(file: HostFile, from: number, bytes: number): Promise<Outcome<Uint8Array>>;
   statistics(): Promise<Outcome<readonly LinkStatistics[]>>;
@@ -138,6 +140,7 @@ export function createMailboxActor(boot: Boot, transfer: Transfer): MailboxActor
         const { mesh, link } = requireJoined();
         return measureRoundTrip(() => link.ping((mesh.rank + 1) % mesh.size));
       }),
+    ping: (rank) => toOutcome(() => timeProbe(() => requireJoined().link.ping(rank))),
     read: (file, from, bytes) => toOutcome(() => requireJoined().link.read(file, from, bytes)),
     statistics: () => Promise.resolve({ ok: true, value: joined?.link.statistics ?? [] }),
     report() {

@@ -52,6 +52,7 @@ type PendingGather = {
   completeParts: number;
   /** The only host whose part is needed; undefined: all are. */
   from?: number | undefined;
+  among?: GatherOptions['among'] | undefined;
   settle?: Deferred<void>;
 };
 
@@ -122,13 +123,14 @@ export class PacketDispatcher implements NetworkListener {
     bytes: Uint8Array,
     options: GatherOptions = {},
   ): Promise<readonly Uint8Array[]> {
-    const { from, to: addressee } = options;
+    const { from, to: addressee, among } = options;
     const { rank, size } = this.#network;
     if (addressee !== undefined && rank !== addressee && rank !== from) return [];
     const pending = this.#getOrCreateGather(name);
     assert(pending.settle === undefined, 'a gathering has a name of its own');
-    if (pending.parts[from ?? rank]?.missingBytes !== 0) this.#checkLost(from);
-    pending.from = from;
+    if (pending.parts[from ?? rank]?.missingBytes !== 0)
+      this.#checkLost(from === undefined ? among : [from]);
+    [pending.from, pending.among] = [from, among];
     pending.parts[rank] = { bytes, missingBytes: 0 };
     pending.completeParts += 1;
     const arrived = new Promise<void>((resolve, reject) => {
@@ -137,7 +139,7 @@ export class PacketDispatcher implements NetworkListener {
     });
     const parts = upTo(size).map((to) => selectMessage(bytes, to, options));
     // A broadcast must not depend on relays: it survives the loss of any host but its sender.
-    const relays = from === undefined && chooseGatherRoutes(size, options).hops > 1;
+    const relays = from === undefined && !among && chooseGatherRoutes(size, options).hops > 1;
     if (relays) this.#applyRelayed(name, this.#relay.start(name, parts));
     const sent = parts.map(async (part, to) => {
       const isRelayed = relays && this.#relay.carries(part);
@@ -226,8 +228,8 @@ export class PacketDispatcher implements NetworkListener {
   lost(rank: number, fault: Fault): void {
     this.#lost.set(rank, fault);
     this.#listener?.lost(rank, fault);
-    for (const [name, { settle, from = rank }] of this.#gathers) {
-      if (settle === undefined || from !== rank) continue;
+    for (const [name, { settle, from = rank, among }] of this.#gathers) {
+      if (settle === undefined || from !== rank || among?.includes(rank) === false) continue;
       settle.reject(
         fromFault({ ...fault, message: msg`${fault.message}, while gathering ${name}` }),
       );
@@ -295,7 +297,7 @@ export class PacketDispatcher implements NetworkListener {
         await new Promise<void>((resolve) => {
           this.#waiting.set(to, [...(this.#waiting.get(to) ?? []), resolve]);
         });
-        this.#checkLost(to);
+        this.#checkLost([to]);
       }
       const chunk = acquirePayloadCopy(bytes.subarray(offset, offset + limits.wireBytes));
       this.#send(to, { kind: 'gather', name, offset, totalBytes: bytes.length }, chunk);
@@ -308,15 +310,19 @@ export class PacketDispatcher implements NetworkListener {
     for (const resume of waiting) resume();
   }
 
-  /** @throws ERR_PEER_LOST if host `rank` is lost or, without `rank`, if any host is */
-  #checkLost(rank?: number): void {
-    const [lost] = rank === undefined ? this.#lost.values() : [this.#lost.get(rank)];
-    if (lost !== undefined) throw fromFault(lost);
+  /** @throws ERR_PEER_LOST if one of `ranks` is lost or, without them, if any host is */
+  #checkLost(ranks: readonly number[] | undefined): void {
+    for (const [rank, fault] of this.#lost)
+      if (ranks?.includes(rank) !== false) throw fromFault(fault);
   }
 
-  #resolveIfComplete(name: string, { parts, completeParts, from, settle }: PendingGather): void {
+  #resolveIfComplete(
+    name: string,
+    { parts, completeParts, from, among, settle }: PendingGather,
+  ): void {
+    const hosts = among?.length ?? this.#network.size;
     const isComplete =
-      from === undefined ? completeParts === this.#network.size : parts[from]?.missingBytes === 0;
+      from === undefined ? completeParts === hosts : parts[from]?.missingBytes === 0;
     if (settle === undefined || !isComplete) return;
     this.#gathers.delete(name);
     settle.resolve();

@@ -3,14 +3,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { limits } from '../../base/limits.ts';
 import { fastLink } from '../../base/link.ts';
 
-/** `ping` resolves when the other host has answered. Probes overlap, so a slow link takes little more than one round trip. */
+/** `ping` resolves when the other host has answered. */
+export async function timeProbe(ping: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now();
+  await ping();
+  return performance.now() - startMs;
+}
+
+/** Probes overlap, so a slow link takes little more than one round trip. */
 export async function measureRoundTrip(ping: () => Promise<unknown>): Promise<number> {
   let fastestMs = Infinity;
-  const probe = async () => {
-    const startMs = performance.now();
-    await ping();
-    fastestMs = Math.min(fastestMs, performance.now() - startMs);
-  };
+  const probe = () => timeProbe(ping).then((ms) => void (fastestMs = Math.min(fastestMs, ms)));
   const probes: Promise<void>[] = [];
   while (probes.length < limits.pingsMax && fastestMs > fastLink.roundTripMs) {
     // A lost host fails the next gather, with a better message.

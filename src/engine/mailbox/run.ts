@@ -10,6 +10,7 @@ import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import type { Network } from '../transport/network.ts';
 import type { ActorContext } from '../runtime/context.ts';
+import type { ClusterPlan } from '../runtime/plan.ts';
 import type { Control } from '../parameter-server/control.ts';
 import { createNotifier } from './notifier.ts';
 import { PacketDispatcher } from './dispatcher.ts';
@@ -43,12 +44,26 @@ const quietSleepMs = 500;
 /** Why a run ends on this host, and where that came from: a local error, a peer's fault, or a lost link. */
 type RunFailure = { readonly fault: Fault; readonly origin: 'here' | 'peer' | 'link' };
 
+/** The links to the hosts of a run, by their ranks in it. */
+const selectLinks = (network: Network, { rank, size, joinedRanks }: ClusterPlan): Network =>
+  joinedRanks === undefined
+    ? network
+    : {
+        rank,
+        size,
+        send: (to, packet) => network.send(joinedRanks[to]!, packet),
+        canSend: (to) => network.canSend(joinedRanks[to]!),
+        statistics: () => network.statistics(),
+      };
+
 /** Passes network events to the participant. An error in them, or in anything run by `guarded`, ends the run. */
 function connect(
   participant: Participant,
   dispatcher: PacketDispatcher,
-  { control, run }: { control: Control; run: number },
+  { control, cluster: { run, joinedRanks } }: { control: Control; cluster: ClusterPlan },
 ) {
+  /** −1 for a host that has been left out. */
+  const toRunRank = (joined: number) => joinedRanks?.indexOf(joined) ?? joined;
   let failure: RunFailure | undefined;
   const guarded = (action: () => void) => {
     if (failure !== undefined) return;
@@ -68,13 +83,13 @@ function connect(
           const fault = parsePeerFault(from, packet);
           const endCode = parseEndRequest(packet);
           if (endCode !== undefined) control.askEnd(endCode);
-          else if (fault === undefined) participant.packet(from, packet);
+          else if (fault === undefined) participant.packet(toRunRank(from), packet);
           // Faults after the end do not belong to this run.
           else if (!participant.finished) failure = { fault, origin: 'peer' };
         }),
-      onDrain: (to) => guarded(() => participant.onDrain(to)),
-      lost(_, lost) {
-        if (participant.finished) return;
+      onDrain: (to) => guarded(() => toRunRank(to) < 0 || participant.onDrain(toRunRank(to))),
+      lost(rank, lost) {
+        if (participant.finished || toRunRank(rank) < 0) return;
         const message = msg`${lost.message}; waited for ${participant.waitingFor}`;
         guarded(() => (failure = { fault: { code: lost.code, message }, origin: 'link' }));
       },
@@ -112,7 +127,7 @@ export async function runMailbox(
   // Marks this thread as waiting, so that the watchdog does not take a long run for an endless loop.
   control.setActivity(thread, 'waitingForClocks');
   const wake = deferUntilSent(control.wakeThread);
-  const participant = createParticipant(actor, cluster, network, { wake });
+  const participant = createParticipant(actor, cluster, selectLinks(network, cluster), { wake });
   const notifier = createNotifier(arena.i32, control);
   const utilization = performance.eventLoopUtilization();
   control.attend();
@@ -122,7 +137,7 @@ export async function runMailbox(
     if (control.isInitialized() || control.stopped()) break;
     await notifier.wait(seen, limits.gateWaitMs);
   }
-  const { guarded, getFailure } = connect(participant, dispatcher, { control, run: cluster.run });
+  const { guarded, getFailure } = connect(participant, dispatcher, { control, cluster });
   try {
     let quietMs = 0;
     let endForwarded = cluster.rank === 0;

@@ -143,6 +143,8 @@ export const defaultSendOptions: SendOptions = {
 export type ClusterPlan = Link & {
   readonly rank: number;
   readonly size: number;
+  /** See `World.joinedRanks`. */
+  readonly joinedRanks?: readonly number[] | undefined;
   /** Number of the run in its job: the same on every host. */
   readonly run: number;
   /** Global number of this host's first worker. */
@@ -245,7 +247,10 @@ export type RunRequest = Omit<RunPlan, PlannedKey> & {
 };
 
 /** The hosts of a run, as its plan needs to know them. */
-export type ClusterInfo = Pick<ClusterPlan, 'rank' | 'size' | 'run' | 'sending' | 'roundTripMs'> & {
+export type ClusterInfo = Pick<
+  ClusterPlan,
+  'rank' | 'size' | 'run' | 'sending' | 'roundTripMs' | 'joinedRanks'
+> & {
   /** Worker threads by rank. */
   readonly threads: readonly number[];
 };

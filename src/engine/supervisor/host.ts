@@ -109,6 +109,7 @@ export type JobHost = Pick<
       | 'report'
       | 'files'
       | 'workAlone'
+      | 'workAmong'
       | 'takeIdleTime'
       | 'announceWork'
     >
@@ -139,6 +140,8 @@ export class Host {
   #membership: Membership | undefined;
   /** True during `workAlone`, when runs use only this host. */
   #isSingleHost = false;
+  /** Set during `workAmong`. */
+  #members: World | undefined;
   #world: World;
   #running = false;
   #broken = false;
@@ -227,6 +230,12 @@ export class Host {
   workAlone<T>(body: () => Promise<T>): Promise<T> {
     this.#isSingleHost = true;
     return body().finally(() => (this.#isSingleHost = false));
+  }
+
+  /** Calls `body`. Runs that it starts use only `members`. The other hosts cannot take part in any later run. */
+  workAmong<T>(members: World, body: () => Promise<T>): Promise<T> {
+    this.#members = members;
+    return body().finally(() => (this.#members = undefined));
   }
 
   /**
@@ -330,7 +339,7 @@ export class Host {
     { membership, signal }: { membership: Membership | undefined; signal: AbortSignal | undefined },
   ): Promise<RunPlan> {
     const { check, recording } = this.#options;
-    const topology = membership?.nextRun(this.#world);
+    const topology = membership?.nextRun(this.#members ?? this.#world);
     try {
       const hostRequest = { ...request, hasThreads: true, ...(check === true && { check }) };
       const steps = planRun(this.arena, program, hostRequest, this.threads, topology);

@@ -56,6 +56,7 @@ export class Membership {
         return all;
       },
       readRemote: (file, from, bytes) => this.#call((actor) => actor.read(file, from, bytes)),
+      ping: (rank) => this.#call((actor) => actor.ping(rank)),
     };
     // A host that is still connecting would answer probes late.
     await callbacks.met?.(world);
@@ -86,9 +87,17 @@ export class Membership {
   }
 
   /** Numbers the next run of all hosts, and returns this host's topology. */
-  nextRun({ rank, size, threads, roundTripMs }: World): ClusterInfo {
+  nextRun({ rank, size, threads, roundTripMs, joinedRanks }: World): ClusterInfo {
     this.#run += 1;
-    return { rank, size, threads, roundTripMs, run: this.#run, sending: this.#sending };
+    return {
+      rank,
+      size,
+      threads,
+      roundTripMs,
+      joinedRanks,
+      run: this.#run,
+      sending: this.#sending,
+    };
   }
 
   /** Tells the other hosts why the current run fails here, so that none waits for this host. */

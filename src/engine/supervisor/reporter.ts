@@ -44,6 +44,15 @@ type FinalStatus = Pick<HostStatus, 'program' | 'stalenessBound' | 'hostClocks' 
   readonly clocks: readonly number[];
 };
 
+/** Users know hosts by the ranks with which they have joined. */
+function toJoinedRanks(status: MailboxReport['clockStatus'], { cluster }: RunPlan) {
+  const ranks = cluster?.joinedRanks;
+  if (status === undefined || ranks === undefined) return status;
+  const clocks: number[] = [];
+  ranks.forEach((joined, rank) => (clocks[joined] = status.clocks[rank]!));
+  return { clocks, waitsFor: status.waitsFor === undefined ? undefined : ranks[status.waitsFor] };
+}
+
 export class Reporter {
   readonly #options: ReporterOptions;
   readonly #tables = new TableCounts();
@@ -125,7 +134,7 @@ export class Reporter {
     this.#links = report.links;
     // The answer may arrive during another run.
     if (run === undefined || run !== this.#run) return;
-    this.#clockStatus = report.clockStatus;
+    this.#clockStatus = toJoinedRanks(report.clockStatus, run.plan);
     this.#tables.setBytesSent(report.tableBytes);
   }
 

@@ -1,4 +1,4 @@
-// Runs a training of several hosts on rank 0 alone. The others wait for its result, and pass on requests to end early.
+// Runs a training of several hosts on rank 0, alone or with some of them. The others wait for its result, and pass on requests to end early.
 import type { EarlyEnd } from '../../base/signals.ts';
 import { broadcast } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
@@ -29,21 +29,26 @@ type Hosts = {
   readonly hooks: JobHooks;
   /** What the other ranks do while they wait. */
   readonly help?: (() => Promise<void>) | undefined;
+  /** Set on the hosts that train together with rank 0, and there. */
+  readonly members?: World | undefined;
 };
 
 /** Calls `train` on rank 0, and returns its result on all hosts. */
 export async function runOnRankZero(
   host: JobHost,
-  { world, hooks, help }: Hosts,
+  { world, hooks, help, members }: Hosts,
   train: () => Promise<TrainDone>,
 ): Promise<TrainDone> {
   forwardEndRequests(host, world, hooks);
+  const work = <T>(body: () => Promise<T>) =>
+    members ? host.workAmong!(members, body) : host.workAlone!(body);
+  const own = members ? train : help;
   const [done] = await Promise.all([
-    broadcast(world, () => host.workAlone!(train)),
-    help && world.rank > 0 ? host.workAlone!(help) : undefined,
+    broadcast(world, () => work(train)),
+    own && world.rank > 0 ? work<unknown>(own) : undefined,
   ]);
-  // Only the other ranks stop their meters here: rank 0 stopped its own when its training ended.
-  const profiles = world.rank === 0 ? undefined : await host.meters?.end();
+  // A host that has trained stopped its meters when the training ended.
+  const profiles = world.rank === 0 || members ? undefined : await host.meters?.end();
   for (const profile of profiles ?? []) hooks.onEvent(profile);
   return { ...done, hosts: world.size };
 }

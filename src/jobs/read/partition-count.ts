@@ -66,6 +66,8 @@ type Loaded = {
 export async function chooseForHosts(training: Training, state: Loaded) {
   const { loaded, resumed } = state;
   const { job, model, world } = training;
+  // The hosts that remain continue a run with its partitions.
+  if (world.joinedRanks) return undefined;
   const askModel = (hosts: LinkedHosts) => {
     const count = model.choosePartitions?.(loaded.data as never, job.options, hosts);
     const isUsable =

@@ -10,7 +10,8 @@ import { collective } from '../../base/collective.ts';
 import { SystemError, toFault } from '../../base/errors.ts';
 import { formatMessage, msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
-import { sumBy } from '../../base/lists.ts';
+import { findIndices, sumBy } from '../../base/lists.ts';
+import { selectHosts } from '../../base/select-hosts.ts';
 import { singleHostWorld, type World } from '../../base/world.ts';
 import type { SizeEstimate } from '../../data/load/spill-policy.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
@@ -30,7 +31,7 @@ import type { LoadedTraining } from '../save/train-result.ts';
 import { describeMove } from './event.ts';
 import { recordFileVersions } from './file-versions.ts';
 import { listShares, Monitor } from './monitor.ts';
-import { chooseMove, leavesRankZeroAlone, type Move } from './policy.ts';
+import { chooseMove, type Move } from './policy.ts';
 import { estimateFromLoad, ProgressMeter } from './progress.ts';
 import { watchRun } from './watch-run.ts';
 
@@ -58,6 +59,7 @@ export class Balancer {
   /** Set while an attempt unwinds. `state`: of the paused run, if the training has begun. */
   #pending: { readonly move: Move; readonly state?: Snapshot } | undefined;
   #loadedMs: number | undefined;
+  readonly #printed = new Set<string>();
 
   constructor(context: Context) {
     const { host, job, world, hooks, files } = context;
@@ -76,42 +78,41 @@ export class Balancer {
   /** Calls `attempt` again after each move. Its hooks drop the messages that an earlier attempt has printed. */
   async repeat(attempt: (world: World, hooks: JobHooks) => Promise<TrainDone>): Promise<TrainDone> {
     const { host, hooks } = this.#context;
-    const printed = new Set<string>();
-    /** Set once rank 0 goes on alone: the hosts that wait for it. */
-    let waiting: World | undefined;
-    for (;;) {
-      const earlier = new Set(printed);
-      const onEvent: JobHooks['onEvent'] = (event) => {
-        if (event.kind === 'warning' || (event.kind === 'facts' && !event.transient)) {
-          const text = formatMessage(event.text);
-          if (earlier.has(text)) return;
-          printed.add(text);
-        }
-        hooks.onEvent(event);
-      };
-      try {
-        const run = () => attempt(this.#world, { ...hooks, onEvent });
-        return await (waiting ? runOnRankZero(host, { world: waiting, hooks }, run) : run());
-      } catch (thrown) {
-        if (
-          this.#pending === undefined ||
-          toFault(thrown).code !== 'ERR_ABORTED' ||
-          hooks.signal.aborted
-        )
-          throw thrown;
+    const earlier = new Set(this.#printed);
+    const onEvent: JobHooks['onEvent'] = (event) => {
+      if (event.kind === 'warning' || (event.kind === 'facts' && !event.transient)) {
+        const text = formatMessage(event.text);
+        if (earlier.has(text)) return;
+        this.#printed.add(text);
       }
-      const { move, state } = this.#pending;
-      if (this.#world.rank === 0) hooks.onEvent(describeMove(move, state));
-      waiting = leavesRankZeroAlone(move) ? { ...this.#world } : undefined;
-      this.#world = {
-        ...(waiting ? singleHostWorld(host.threads) : { ...this.#world, shares: move.shares }),
-        ...(state && { partitions: state.partitions }),
-      };
-      this.#pending = undefined;
-      this.#monitor.noteMove();
-      this.#attemptStartMs = performance.now();
-      host.arena.release(this.#mark);
+      hooks.onEvent(event);
+    };
+    try {
+      return await attempt(this.#world, { ...hooks, onEvent });
+    } catch (thrown) {
+      if (
+        this.#pending === undefined ||
+        toFault(thrown).code !== 'ERR_ABORTED' ||
+        hooks.signal.aborted
+      )
+        throw thrown;
     }
+    const { move, state } = this.#pending;
+    const partitions = state && { partitions: state.partitions };
+    const world = { ...this.#world, shares: move.shares, ...partitions };
+    if (world.rank === 0) hooks.onEvent(describeMove(move, state, world.joinedRanks));
+    this.#pending = undefined;
+    this.#monitor.noteMove();
+    this.#attemptStartMs = performance.now();
+    host.arena.release(this.#mark);
+    const ranks = findIndices(move.shares, (share) => share > 0);
+    const again = () => this.repeat(attempt);
+    this.#world = world;
+    if (ranks.length === world.size) return again();
+    const members =
+      ranks.length > 1 && ranks.includes(world.rank) ? selectHosts(world, ranks) : undefined;
+    this.#world = members ?? { ...singleHostWorld(host.threads), ...partitions };
+    return runOnRankZero(host, { world: { ...world }, hooks, members }, again);
   }
 
   #estimateBytes(sizes: SizeEstimate): number {
@@ -219,7 +220,7 @@ export class Balancer {
       monitor: this.#monitor,
       startMs: this.#startMs,
       measureHeadroom,
-      mayGoAlone: loaded.model.rebalancing === 'portable' && job.partitions === undefined,
+      mayLeaveOut: loaded.model.rebalancing === 'portable' && job.partitions === undefined,
     };
     const counts = new Map<string, number>();
     // A run with stale reads would end differently if it were repeated, so nothing moves after one.

@@ -6,11 +6,10 @@ import { maxBy, upTo } from '../../base/lists.ts';
 import { hostPartitionRange, type World } from '../../base/world.ts';
 import { mergePeriods, type chooseMove, type Move, type Period } from './policy.ts';
 
-type Sample = {
+/** Only rank 0 knows the overhead and the round trips. */
+type Sample = Pick<Period, 'overheadMs' | 'roundTripsMs'> & {
   /** Computing time since the last sample; 0 without progress. */
   readonly busyMs: number;
-  /** On rank 0: see `Period`. */
-  readonly overheadMs?: number | undefined;
   /** The factor by which this host's rows may grow. Below 1, they do not fit in its memory. */
   readonly headroom: number;
   readonly remainingMs: number;
@@ -120,6 +119,7 @@ export class Monitor {
       const latest = {
         ms: samples[0]!.ms,
         overheadMs: samples[0]!.overheadMs,
+        roundTripsMs: samples[0]!.roundTripsMs,
         busyMs: samples.map(({ busyMs }) => busyMs),
       };
       // A period lasts until every host has made progress. Paces replace each other; times add up.

@@ -3,17 +3,20 @@
 //   move if   the new shares would have been faster in every quarter of the recent past
 //     and     the time that they save until the end outweighs the cost of moving
 //
-// Rank 0 gets all partitions if the others cost more than they bring. It then waits for no host, so that move is the last.
+// A host that costs more than it brings gets no partitions. No other waits for it any more, so it never gets them back.
 import { limits } from '../../base/limits.ts';
-import { maxBy, sumBy, upTo } from '../../base/lists.ts';
+import { fastLink } from '../../base/link.ts';
+import { findIndices, maxBy, sumBy, upTo } from '../../base/lists.ts';
 
 /** A period of `ms` in which all hosts made progress. */
 export type Period = {
   readonly ms: number;
   /** The computing time of each host's busiest worker. */
   readonly busyMs: readonly number[];
-  /** The time that is lost to exchanges, whatever the shares. Without it, rank 0 never goes on alone. */
+  /** The time that is lost to exchanges, whatever the shares. Without it, no host is left out. */
   readonly overheadMs?: number | undefined;
+  /** The mean time in which each host answers rank 0. */
+  readonly roundTripsMs?: readonly number[] | undefined;
 };
 
 /** Lists are indexed by rank. */
@@ -43,11 +46,19 @@ const costMargin = 1.5;
 const patience = { fraction: 0.02, maxMs: 60_000 };
 const quarters = 4;
 
-export const mergePeriods = (periods: readonly Period[]): Period => ({
-  ms: sumBy(periods, ({ ms }) => ms),
-  overheadMs: sumBy(periods, ({ overheadMs = 0 }) => overheadMs),
-  busyMs: periods[0]!.busyMs.map((_, rank) => sumBy(periods, ({ busyMs }) => busyMs[rank]!)),
-});
+export function mergePeriods(periods: readonly Period[]): Period {
+  const total = sumBy(periods, ({ ms }) => ms);
+  const sumByRank = (term: (period: Period, rank: number) => number) =>
+    periods[0]!.busyMs.map((_, rank) => sumBy(periods, (period) => term(period, rank)));
+  return {
+    ms: total,
+    overheadMs: sumBy(periods, ({ overheadMs = 0 }) => overheadMs),
+    busyMs: sumByRank(({ busyMs }, rank) => busyMs[rank]!),
+    roundTripsMs: sumByRank(
+      ({ ms, roundTripsMs }, rank) => ((roundTripsMs?.[rank] ?? 0) * ms) / total,
+    ),
+  };
+}
 
 /** The latest periods, merged into quarters of `horizonMs`. However long a stall is, it is a single period. */
 function splitHorizon(
@@ -69,11 +80,16 @@ function splitHorizon(
 const measurePartitions = ({ shares, threads }: Situation, { busyMs }: Period) =>
   busyMs.map((ms, rank) => ms / Math.ceil(shares[rank]! / threads[rank]!));
 
-/** The shares with the shortest iteration. Every worker keeps a partition, so that a recovery shows. */
-function apportion({ shares, threads, capacities }: Situation, partitionMs: readonly number[]) {
-  const counts = threads.map((count, rank) => Math.min(count, shares[rank]!));
+/** The shares of `members` with the shortest iteration. Each of their workers keeps a partition, so that a recovery shows. */
+function apportion(
+  { shares, threads, capacities }: Situation,
+  partitionMs: readonly number[],
+  members: readonly number[],
+) {
+  const counts = shares.map(() => 0);
+  for (const rank of members) counts[rank] = Math.min(threads[rank]!, shares[rank]!);
   const predictNext = (count: number, rank: number) =>
-    count + 1 > Math.max(shares[rank]!, capacities[rank]!)
+    count === 0 || count + 1 > Math.max(shares[rank]!, capacities[rank]!)
       ? Infinity
       : Math.ceil((count + 1) / threads[rank]!) * partitionMs[rank]!;
   for (let left = sumBy(shares) - sumBy(counts); left > 0; left--) {
@@ -83,10 +99,39 @@ function apportion({ shares, threads, capacities }: Situation, partitionMs: read
   return counts;
 }
 
-export const leavesRankZeroAlone = ({ shares }: Move): boolean => shares[0] === sumBy(shares);
+/** The overhead that remains with only `members`. Every exchange waits for the one that answers last. */
+function predictOverheadMs(
+  { overheadMs = 0, roundTripsMs = [] }: Period,
+  members: readonly number[],
+): number {
+  if (members.length === 1) return 0;
+  const slowestMs = maxBy(members, (rank) => roundTripsMs[rank] ?? 0, fastLink.roundTripMs);
+  return (overheadMs * slowestMs) / Math.max(fastLink.roundTripMs, ...roundTripsMs);
+}
+
+/** The hosts that would be fastest without all the others, and have the memory for that. The costliest ones go first. */
+function chooseMembers(situation: Situation, period: Period): readonly number[] | undefined {
+  const { shares, threads, capacities } = situation;
+  const [times, total] = [measurePartitions(situation, period), sumBy(shares)];
+  const leastMs = times.map((ms, rank) => ms + predictOverheadMs(period, [0, rank]));
+  const others = upTo(shares.length)
+    .slice(1)
+    .sort((a, b) => leastMs[a]! - leastMs[b]!);
+  const predictMs = (members: readonly number[]) =>
+    Math.max(
+      total / sumBy(members, (rank) => threads[rank]! / times[rank]!),
+      maxBy(members, (rank) => times[rank]!, 0),
+    ) + predictOverheadMs(period, members);
+  const countRoom = (rank: number) => Math.floor(Math.max(shares[rank]!, capacities[rank]!));
+  const candidates = others
+    .map((_, count) => [0, ...others.slice(0, count)])
+    .filter((members) => sumBy(members, countRoom) >= total);
+  const predicted = candidates.map(predictMs);
+  return candidates[predicted.indexOf(Math.min(...predicted))];
+}
 
 export function chooseMove(situation: Situation): Move | undefined {
-  const { periods, threads, shares: before, capacities, remainingMs, costMs, moves } = situation;
+  const { periods, threads, shares: before, remainingMs, costMs, moves } = situation;
   if (moves >= limits.rebalancesMax || before.includes(0)) return undefined;
   // Costly moves need longer evidence, and so does each further one.
   const affordableMs = Math.min(patience.fraction * remainingMs, patience.maxMs);
@@ -108,14 +153,17 @@ export function chooseMove(situation: Situation): Move | undefined {
   const computeSavedMs = (period: Period, counts: readonly number[]) => {
     const times = measurePartitions(situation, period);
     const predict = (rank: number) => Math.ceil(counts[rank]! / threads[rank]!) * times[rank]!;
-    const overheadMs = counts === alone ? (period.overheadMs ?? 0) : 0;
-    return Math.max(...period.busyMs) + overheadMs - maxBy(upTo(counts.length), predict, 0);
+    const members = findIndices(counts, (count) => count > 0);
+    const iterationMs = maxBy(members, predict, 0) + predictOverheadMs(period, members);
+    return Math.max(...period.busyMs) + (period.overheadMs ?? 0) - iterationMs;
   };
-  const divided = apportion(situation, typical);
-  const alone = before.map((_, rank) => (rank === 0 ? sumBy(before) : 0));
-  const isBetterAlone = (period: Period) =>
-    Boolean(period.overheadMs) && computeSavedMs(period, alone) > computeSavedMs(period, divided);
-  const shares = capacities[0]! >= alone[0]! && recent.every(isBetterAlone) ? alone : divided;
+  const divided = apportion(situation, typical, upTo(threads.length));
+  const mayLeaveOut = recent.every(({ overheadMs }) => overheadMs);
+  const members = mayLeaveOut && chooseMembers(situation, mergePeriods(recent));
+  const fewer = members ? apportion(situation, typical, members) : divided;
+  const isBetter = (period: Period) =>
+    computeSavedMs(period, fewer) > computeSavedMs(period, divided);
+  const shares = recent.every(isBetter) ? fewer : divided;
   if (
     recent.some((period) => computeSavedMs(period, shares) < minGain * Math.max(...period.busyMs))
   )

@@ -14,6 +14,7 @@ import type { TrainJob } from '../job.ts';
 import { countFreeBytes } from '../memory/budget.ts';
 import type { Monitor } from './monitor.ts';
 import type { Move } from './policy.ts';
+import { probeHosts } from './probe-hosts.ts';
 import { estimateFromPasses, ProgressMeter } from './progress.ts';
 import { readIteration, readMaxIter } from '../../engine/program/progress.ts';
 
@@ -27,8 +28,8 @@ type RunContext = {
   readonly costMs: number;
   /** The partitions that a move distributes. The run continues with these, even if it has fewer now. */
   readonly partitions: number;
-  /** True if rank 0 may finish the training alone. */
-  readonly mayGoAlone: boolean;
+  /** True if the training may finish on fewer hosts. */
+  readonly mayLeaveOut: boolean;
   measureHeadroom(): number;
 };
 
@@ -50,7 +51,7 @@ export async function watchRun(
     startMs,
     costMs,
     partitions,
-    mayGoAlone,
+    mayLeaveOut,
     measureHeadroom,
   }: RunContext,
   ...[program, request, hooks = {}]: Parameters<Host['run']>
@@ -75,13 +76,17 @@ export async function watchRun(
   pausing.reset();
   const pauseBytesMax = Math.min(limits.movedStateBytes, countFreeBytes(host, job) / stateCopies);
   const ended = host.run(program, { ...request, pauseBytesMax }, watchingHooks);
+  // Of two hosts, only one can be to blame.
+  const isProbing = mayLeaveOut && world.rank === 0 && world.size > 2;
+  const takeRoundTrips = isProbing ? probeHosts(world, ended) : undefined;
   const watched = monitor.watch({
     world,
     partitions,
     ended,
     sample: () => ({
       busyMs: pausing.takeBusyMs(),
-      overheadMs: mayGoAlone ? pausing.takeOverheadMs() : 0,
+      overheadMs: mayLeaveOut ? pausing.takeOverheadMs() : 0,
+      roundTripsMs: takeRoundTrips?.(),
       headroom: measureHeadroom(),
       remainingMs: world.rank === 0 ? estimateFromPasses(meter, performance.now() - startMs) : 0,
       costMs,

@@ -10,10 +10,11 @@ import { SystemError } from '../../../src/base/errors.ts';
 import { formatMessage } from '../../../src/base/message.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { openBalancer } from '../../../src/jobs/rebalance/balancer.ts';
+import { probeHosts } from '../../../src/jobs/rebalance/probe-hosts.ts';
 import type { LooseModel } from '../../../src/models/core/model.ts';
 import { findModel } from '../../../src/models/registry.ts';
 import { trainJob } from '../../../src/jobs/train/train.ts';
-import { withCluster } from '../../helpers/joined-hosts.ts';
+import { withCluster, withNewCluster } from '../../helpers/joined-hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { some } from '../../helpers/long.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
@@ -41,39 +42,44 @@ const link = { delayMs: 0, jitterMs: 0, prng: createTestPrng(1) };
 const proxies: SlowProxy[] = [];
 test.after(() => proxies.forEach((proxy) => proxy.close()));
 
-const withHosts = <T>(body: (hosts: readonly Host[]) => Promise<T>, threads = [1, 2]) =>
-  withCluster(threads, body, async (port) => {
-    const proxy = await startSlowProxy(port, link);
-    proxies.push(proxy);
-    return proxy.port;
-  });
+async function openProxy(port: number) {
+  const proxy = await startSlowProxy(port, link);
+  proxies.push(proxy);
+  return proxy.port;
+}
 
-function train(line: string, policy = moveTwice, onMove?: (host: Host) => void) {
+const withHosts = <T>(body: (hosts: readonly Host[]) => Promise<T>, threads = [1, 2]) =>
+  withCluster(threads, body, openProxy);
+
+type OnMove = (host: Host) => void;
+
+async function trainOn(hosts: readonly Host[], line: string, policy = moveTwice, onMove?: OnMove) {
+  const events: JobEvent[] = [];
+  const jobs = hosts.map(async (host) => {
+    const hooks: JobHooks = {
+      onEvent(event) {
+        events.push(event);
+        if (event.kind !== 'rebalance') return;
+        if (event.shares.length === 2) link.delayMs = 0;
+        onMove?.(host);
+      },
+      signal: new AbortController().signal,
+      // The next test uses the same threads.
+      makeHost: () => Object.assign(host, { close: () => Promise.resolve() }),
+      rebalancing: { policy, intervalMs: 1 },
+    };
+    const job = { ...parseTrainJob(line), threads: host.threads };
+    return trainJob(job, hooks).finally(() => Reflect.deleteProperty(host, 'close'));
+  });
+  await Promise.allSettled(jobs);
+  const [done] = await Promise.all(jobs);
+  return { ...done!, events, moves: events.filter((event) => event.kind === 'rebalance') };
+}
+
+function train(line: string, policy = moveTwice, onMove?: OnMove) {
   link.delayMs = line.includes('--no-rebalance') ? 0 : 10;
   // A host takes a stop request only until its first model is trained, so `onMove` gets hosts of its own.
-  const threads = onMove && [1, 1];
-  return withHosts(async (hosts) => {
-    const events: JobEvent[] = [];
-    const jobs = hosts.map(async (host) => {
-      const hooks: JobHooks = {
-        onEvent(event) {
-          events.push(event);
-          if (event.kind !== 'rebalance') return;
-          link.delayMs = 0;
-          onMove?.(host);
-        },
-        signal: new AbortController().signal,
-        // The next test uses the same threads.
-        makeHost: () => Object.assign(host, { close: () => Promise.resolve() }),
-        rebalancing: { policy, intervalMs: 1 },
-      };
-      const job = { ...parseTrainJob(line), threads: host.threads };
-      return trainJob(job, hooks).finally(() => Reflect.deleteProperty(host, 'close'));
-    });
-    await Promise.allSettled(jobs);
-    const [done] = await Promise.all(jobs);
-    return { ...done!, events, moves: events.filter((event) => event.kind === 'rebalance') };
-  }, threads);
+  return withHosts((hosts) => trainOn(hosts, line, policy, onMove), onMove && [1, 1]);
 }
 
 const exact = '--consistency bsp --partitions 16';
@@ -125,6 +131,44 @@ for (const line of some(portable, 1)) {
     assert.equal([moved.modelHash, moved.nIter], [still.modelHash, still.nIter]);
   });
 }
+
+/** Leaves out rank 1, and then the host that has taken its place. */
+function leaveOutTwice({ shares: before, periods }: Situation): Move | undefined {
+  if (periods.at(-1)!.overheadMs === undefined || before.length === 2) return undefined;
+  const shares = before.with(0, before[0]! + before[1]!).with(1, 0);
+  return { before, shares, speeds: before.map(() => 1) };
+}
+
+for (const line of some(portable, 1)) {
+  test(`some hosts finish with the same model: ${line.replace(/\/\S*\//g, '')}`, async () => {
+    const still = await train(`${line} ${exact} --no-rebalance`);
+    const checkpoint = `--checkpoint ${classes}.members --checkpoint-interval 0.01s`;
+    link.delayMs = 10;
+    const moved = await withNewCluster(
+      [1, 1, 2, 1],
+      (hosts) => trainOn(hosts, `${line} ${exact} --rebalance ${checkpoint}`, leaveOutTwice),
+      openProxy,
+    );
+    assert.equal(
+      moved.moves.map(({ text }) => /waiting for rank (\d)/.exec(text)?.[1]),
+      ['1', '2'],
+    );
+    assert.equal([moved.modelHash, moved.nIter, moved.hosts], [still.modelHash, still.nIter, 4]);
+  });
+}
+
+test('probes show how long a host takes to answer', async () => {
+  link.delayMs = 10;
+  const meanMs = await withHosts(async ([host]) => {
+    let end = () => {};
+    const take = probeHosts(host!.world, new Promise<void>((resolve) => (end = resolve)));
+    let means = take();
+    for (; means[1] === 0; means = take()) await sleep(20);
+    end();
+    return means;
+  });
+  assert.ok(meanMs[0] === 0 && meanMs[1]! >= link.delayMs, meanMs.join());
+});
 
 test('rebalancing repeats no epoch or message, even with checkpoints', async () => {
   const folder = `${classes}.state`;

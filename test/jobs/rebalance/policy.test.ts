@@ -8,7 +8,8 @@ import { ProgressMeter } from '../../../src/jobs/rebalance/progress.ts';
 type Job = Partial<Situation> & {
   readonly iterations?: number;
   readonly networkMs?: number;
-  readonly mayGoAlone?: boolean;
+  readonly mayLeaveOut?: boolean;
+  readonly roundTripsMs?: readonly number[];
 };
 
 /** Runs a job whose partitions take 25 ms times `slowdown`, with ±10% of noise. Returns its moves. */
@@ -28,7 +29,12 @@ function simulate(slowdown: (rank: number, seconds: number) => number, job: Job 
     );
     const ms = Math.max(...busyMs) + networkMs;
     nowMs += ms;
-    periods.push({ ms, busyMs, overheadMs: job.mayGoAlone ? networkMs : 0 });
+    periods.push({
+      ms,
+      busyMs,
+      overheadMs: job.mayLeaveOut ? networkMs : 0,
+      roundTripsMs: job.roundTripsMs,
+    });
     const move = chooseMove({
       periods,
       threads,
@@ -55,15 +61,29 @@ test('a host at half speed loses partitions once, and early', () => {
 });
 
 test('a host that costs more than it brings gets no rows, if rank 0 has the memory', () => {
-  const job = { mayGoAlone: true, networkMs: 170 };
+  const job = { mayLeaveOut: true, networkMs: 170 };
   assert.equal(listShares(halfSpeed, job), [[16, 0]]);
   assert.equal(listShares(halfSpeed, { ...job, networkMs: 80 }), [[11, 5]]);
   assert.equal(listShares(halfSpeed, { ...job, capacities: [15, 15] }), [[11, 5]]);
-  assert.equal(listShares(halfSpeed, { ...job, mayGoAlone: false }), [[11, 5]]);
+  assert.equal(listShares(halfSpeed, { ...job, mayLeaveOut: false }), [[11, 5]]);
   assert.equal(
     listShares(() => 1, job),
     [],
   );
+});
+
+test('only those of many hosts are left out that cost more than they bring', () => {
+  const job = { mayLeaveOut: true, networkMs: 150, threads: [1, 1, 1, 1], shares: [6, 6, 6, 6] };
+  const listMoves = (roundTripsMs: readonly number[], more: Job = {}) =>
+    listShares(() => 1, { ...job, roundTripsMs, ...more });
+  assert.equal(listMoves([0, 0.2, 5, 0.2]), [[8, 8, 0, 8]]);
+  assert.equal(listMoves([0, 50, 0.2, 50], { networkMs: 300 }), [[12, 0, 12, 0]]);
+  assert.equal(listMoves([0, 5, 5, 5]), [], 'all are equally far');
+  assert.equal(listMoves([0, 0.1, 0.4, 0.1]), [], 'all are near');
+  assert.equal(listMoves([0, 0.2, 5, 0.2], { networkMs: 40 }), []);
+  assert.equal(listMoves([0, 0.2, 5, 0.2], { capacities: [7.9, 8, 8, 8] }), []);
+  const crawling = (rank: number) => (rank === 1 ? 12 : 1);
+  assert.equal(listShares(crawling, { ...job, networkMs: 5 }), [[8, 0, 8, 8]]);
 });
 
 test('hosts of similar speed are not rebalanced', () => {
@@ -160,6 +180,8 @@ test('the message names the host whose share changes most', () => {
     text,
     "rebalancing after pass 7: rank 1 runs at 50% of the fastest host's speed; its share of the rows goes from 50% to 31%",
   );
+  const move = { before: [6, 5, 5], shares: [8, 0, 8], speeds: [1, 1, 1] };
+  assert.match(describeMove(move, { pass: 7 }, [0, 2, 3]).text, 'waiting for rank 2 takes longer');
 });
 
 test.run();

@@ -32,7 +32,7 @@ export type Distribution<Data, Facts extends AnyFacts> = {
   readonly prefersPartitionPerWorker?: boolean;
   /**
    * Set if the model works with any `World.shares`, so that partitions can move away from a slow host. `rounded`: that
-   * changes its last digits, so the user must ask for it. `portable`: like `exact`, and rank 0 can also finish the run alone.
+   * changes its last digits, so the user must ask for it. `portable`: like `exact`, and the run can also finish on fewer hosts.
    */
   readonly rebalancing?: 'exact' | 'portable' | 'rounded';
   /** Caps the default staleness on several hosts, for a model whose clocks are long. */
