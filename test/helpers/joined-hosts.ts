@@ -71,8 +71,9 @@ export async function withNewCluster<T>(
   threads: readonly number[],
   body: (hosts: readonly Host[]) => Promise<T>,
   through?: Through,
+  { isPatient = through === undefined } = {},
 ): Promise<T> {
-  const hosts = await open(threads, through, through && quick);
+  const hosts = await open(threads, through, isPatient ? patient : quick);
   try {
     return await body(hosts);
   } finally {

@@ -148,6 +148,7 @@ for (const line of some(portable, 1)) {
       [1, 1, 2, 1],
       (hosts) => trainOn(hosts, `${line} ${exact} --rebalance ${checkpoint}`, leaveOutTwice),
       openProxy,
+      { isPatient: true },
     );
     assert.equal(
       moved.moves.map(({ text }) => /waiting for rank (\d)/.exec(text)?.[1]),
