@@ -1,6 +1,5 @@
 // Topic models for single texts: a text is read like the first document of a file.
 import { configError, SystemError } from '../../base/errors.ts';
-import { dropElisions } from '../../data/parse/word.ts';
 import { createTensorLookup } from '../store/tensors.ts';
 import { formatLabelSet } from '../topics/medlda/predict-labels.ts';
 import { createClassScorer, createTopicPredictor } from '../topics/one-row.ts';
@@ -45,14 +44,13 @@ function createDocumentReader({
   words,
 }: Metadata): (document: RowInput) => number[] {
   const indexByWord = new Map(vocabulary.map((word, i) => [word, i]));
-  const tokenize = createTokenizer(vocabulary, cut);
+  const tokenize = createTokenizer(vocabulary, cut, textRules?.dropsElisions);
   return (document) => {
     if (typeof document === 'object' && document !== null && isNumberArray(document)) {
       return expandCounts(document, words);
     }
     if (typeof document === 'string' && indexByWord.size > 0) {
-      const text = textRules?.dropsElisions ? dropElisions(document) : document;
-      const known = tokenize(text).flatMap((word) => indexByWord.get(word) ?? []);
+      const known = tokenize(document).flatMap((word) => indexByWord.get(word) ?? []);
       return known.sort((a, b) => a - b);
     }
     const what = indexByWord.size > 0 ? 'a text, or ' : '';

@@ -3,6 +3,7 @@ import type { WordsColumn } from '../../engine/dataset/schema.ts';
 import { splitTags } from '../../data/cells/multi-value.ts';
 import { segmentText } from '../../data/parse/segment-words.ts';
 import {
+  dropElisions,
   foldWord,
   isLongEnough,
   isBigram,
@@ -13,10 +14,15 @@ import {
 } from '../../data/parse/word.ts';
 
 /** Splits texts into words by the rules of the model's vocabulary. `cut`: also segments scripts such as Chinese. */
-export function createTokenizer(vocabulary: readonly string[], cut: boolean | undefined) {
+export function createTokenizer(
+  vocabulary: readonly string[],
+  cut: boolean | undefined,
+  dropsElisions = false,
+) {
   const hasTags = vocabulary.some(isHtmlWord);
   return (text: string): readonly string[] => {
-    const segmented = cut ? segmentText(text) : text;
+    const plain = dropsElisions ? dropElisions(text) : text;
+    const segmented = cut ? segmentText(plain) : plain;
     const tokens =
       stripInvisibles(hasTags ? segmented : stripHtml(segmented)).match(WORD_PATTERN) ?? [];
     return tokens.map(foldWord);
