@@ -107,6 +107,18 @@ export const limits = {
   arrayBytes: 1024 * MiB,
   /** Depth of nested objects and lists in a record of JSON or a column of Parquet. */
   nestingMax: 64,
+  /** One JSON object, such as an export with all its rows. It is parsed whole, and takes about five times as much heap. */
+  jsonRecordBytes: 256 * MiB,
+  /** Each key of a table's records is a column. The table may have this many cells, or so many for each of its values. */
+  sparseCellsMax: 2 ** 24,
+  cellsPerValueMax: 500,
+  /** Distinct keys of a file's records, and numbers of a list. Each is a column. */
+  keysMax: 100_000,
+  /** Characters of a table that is transposed, which happens in memory. */
+  transposedCharactersMax: 2 ** 28,
+  /** Interval at which a temporary folder is touched, and the silence after which another machine removes it. */
+  tempHeartbeatMs: 60_000,
+  tempSilenceMs: 3_600_000,
   /** Timeouts of a pipe: for its other end to be opened, and then for each chunk of data. */
   pipeOpenMs: 3_000,
   pipeSilenceMs: 60_000,
@@ -159,9 +171,9 @@ export const limits = {
   instanceRoleRetryMs: 60_000,
   /** Bytes that are read of an error response. */
   remoteErrorBodyBytes: 16 * KiB,
-  /** Maximum images per data set, pixels per image, and length of an image's longer side. */
-  imagesMax: 1_000_000,
-  imagePixelsMax: 50_000_000,
+  /** Maximum images per data set, pixels per image, and length of an image's longer side. Phones take 200 megapixels. */
+  imagesMax: 10_000_000,
+  imagePixelsMax: 210_000_000,
   imageSideMax: 65_535,
   /** Longest line of a text file. */
   lineBytesMax: 8 * MiB,
@@ -219,6 +231,8 @@ export const limits = {
    */
   searchLanesMax: 32,
   searchCopyBytes: 2 ** 29,
+  /** Bytes of the folds' rows that a search keeps for all its candidates, beyond the first ten folds. */
+  keptFoldBytes: 16 * MiB,
   /** Out-of-fold numbers or probabilities of a candidate, to which `auto --ensemble` fits its few weights. More are sampled. */
   blendValuesMax: 100_000,
   /**
@@ -236,6 +250,9 @@ export const limits = {
   confusionClasses: 5000,
   /** Columns of a saved scaler, whose file has a square matrix: 64 MiB. */
   savedScalerColumns: 4096,
+  /** Columns that `PolynomialFeatures` makes, and numbers that it or a generator of data returns from one call. */
+  polynomialTermsMax: 2 ** 20,
+  generatedCellsMax: 2 ** 28,
   /** Columns of a PCA's covariance or precision matrix, which is on the JavaScript heap: 128 MiB. */
   covarianceColumns: 4096,
   /** Limits for explaining a model by its predictions: rows, cells and columns. */

@@ -44,7 +44,7 @@ export type RowAttributes = {
 export const findShard = ({ rows, shard }: RowAttributes): RowShard =>
   shard ?? { peers: singleHostPeers, own: { first: 0, last: rows } };
 
-/** Row indices, ascending. */
+/** Row indices, ascending. Reading `train` may list its rows anew, so keep those of only one fold at a time. */
 export type Split = { readonly train: Int32Array; readonly holdout: Int32Array };
 
 /** The attributes of some rows, without their cells. */

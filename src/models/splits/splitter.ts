@@ -4,7 +4,7 @@
 // functions are steps, which several hosts can take together (peers.ts). Pure.
 import { SystemError } from '../../base/errors.ts';
 import { listIndices, lowerBound, upTo } from '../../base/lists.ts';
-import { mapInSteps, toSteps, type Steps } from '../../base/steps.ts';
+import { toSteps, type Steps } from '../../base/steps.ts';
 import {
   findShard,
   listStrata,
@@ -132,6 +132,25 @@ export function splitAt(parts: Int32Array, held: number): Split {
   return { train, holdout };
 }
 
+/**
+ * Holds out each of `count` parts in turn. The training rows of a split are listed when they are read, and only the last
+ * list is kept: those of all folds would take rows × folds of memory.
+ */
+export function splitAtEach(parts: Int32Array, count: number): Split[] {
+  const [starts, rows] = [new Int32Array(count + 1), new Int32Array(parts.length)];
+  for (let row = 0; row < parts.length; row++) starts[parts[row]!]!++;
+  for (let part = 1; part <= count; part++) starts[part]! += starts[part - 1]!;
+  for (let row = parts.length - 1; row >= 0; row--) rows[--starts[parts[row]!]!] = row;
+  let last: { readonly part: number; readonly train: Int32Array } | undefined;
+  return upTo(count).map((part) => ({
+    get train() {
+      if (last?.part !== part) last = { part, train: splitAt(parts, part).train };
+      return last.train;
+    },
+    holdout: rows.subarray(starts[part], starts[part + 1]),
+  }));
+}
+
 /** Tests each period after the first, by a model that is trained on the earlier ones. */
 function* splitForward(
   attributes: RowAttributes,
@@ -166,8 +185,7 @@ export function* createCrossValidationSplits(
     checkFolds(folds, attributes.rows - 1, 'rows minus one');
     return yield* splitForward(attributes, listLevels(folds + 1), options);
   }
-  const parts = yield* assignFolds(attributes, { ...options, folds });
-  return yield* mapInSteps(folds, parts.length, (fold) => splitAt(parts, fold));
+  return yield* toSteps(splitAtEach(yield* assignFolds(attributes, { ...options, folds }), folds));
 }
 
 /** Holds out a share of the rows for testing; the latest ones if rows have times. @throws ERR_CONFIG */

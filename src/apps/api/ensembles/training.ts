@@ -269,10 +269,12 @@ function* createCountedFolds(training: Training, targets: Float64Array) {
   const kept = listIndices(targets.length).filter((row) => !Number.isNaN(targets[row]));
   const folds = yield* createFolds(estimator, yield* selectPart({ X, y, metadata }, kept), options);
   const restore = (rows: Int32Array) => rows.map((row) => kept[row]!);
-  const splits = folds.splits.map(({ train, holdout, ...rest }) => ({
-    ...rest,
-    train: restore(train),
-    holdout: restore(holdout),
+  const splits = folds.splits.map((split) => ({
+    ...(split.counts && { counts: split.counts }),
+    get train() {
+      return restore(split.train);
+    },
+    holdout: restore(split.holdout),
   }));
   return { ...folds, splits };
 }

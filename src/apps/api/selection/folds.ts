@@ -138,8 +138,8 @@ function* findCommonPositive(
   const { classes } = indexLabels(distinct as Labels);
   const [first, second] = classes;
   const counts: number[][] = [];
-  for (const rows of [undefined, ...splits.map(({ train }) => train)]) {
-    const sums: [number, number] = [0, 0];
+  for (const split of [undefined, ...splits]) {
+    const [rows, sums] = [split?.train, [0, 0] as [number, number]];
     yield* forEachInSteps((rows ?? labels).length, 4, (i) => {
       const row = rows ? rows[i]! : i;
       if (labels[row] === first) sums[0] += weights?.[row] ?? 1;

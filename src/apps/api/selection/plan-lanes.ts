@@ -24,6 +24,10 @@ function estimateBytes(X: Data): number {
 const listOptions = (estimator: object) =>
   Object.entries<unknown>((estimator as { readonly params?: never }).params ?? {});
 
+/** The folds whose rows a search keeps for all its trials. Leave-one-out would otherwise take memory for rows × rows. */
+export const countKeptFolds = (X: Data): number =>
+  Math.max(10, limits.keptFoldBytes / estimateBytes(X));
+
 /** The values of an option in an estimator, or in both parts of a pipeline. */
 const readOption = (estimator: object, name: string) =>
   listOptions(estimator).flatMap(([key, value]) =>

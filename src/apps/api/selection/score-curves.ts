@@ -1,7 +1,7 @@
 // Cross-validated scores as a function of the number of training rows, or of one hyperparameter.
 import { configError, SystemError } from '../../../base/errors.ts';
 import { minBy } from '../../../base/lists.ts';
-import { createPrng, shuffle } from '../../../base/prng.ts';
+import { createPrng, resumePrng, shuffle, type PrngState } from '../../../base/prng.ts';
 import { snapshotEstimator } from '../estimators/estimator-info.ts';
 import { captureRowOptions } from '../inputs/capture-input.ts';
 import type { LabelList } from '../inputs/labels.ts';
@@ -12,7 +12,15 @@ import { rejectUnknownOptions, warnOnce } from '../options/resolve-options.ts';
 import { crossValidate, type CrossValScoreOptions } from './cross-validation.ts';
 import { createFolds, foldKeys, type AnyEstimator, type FittedBy } from './folds.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { sortInSteps, cellCost, forEachInSteps, toSteps, type Steps } from '../../../base/steps.ts';
+import {
+  runToCompletion,
+  cellCost,
+  forEachInSteps,
+  toSteps,
+  type Steps,
+} from '../../../base/steps.ts';
+import type { Split } from '../../../models/splits/attributes.ts';
+import { toFoldSource } from './split-lists.ts';
 
 /** Options of `learningCurve`. */
 export type LearningCurveOptions<Fitted = never> = CrossValScoreOptions<Fitted> & {
@@ -31,19 +39,25 @@ export type ValidationCurveOptions<Fitted = never> = CrossValScoreOptions<Fitted
 /** Points of a curve × folds. */
 export type CurveScores = { trainScores: number[][]; testScores: number[][] };
 
-type Pairs = readonly (readonly [train: ArrayLike<number>, test: ArrayLike<number>])[];
-/** `isSubset`: the point trains on a part of its folds' rows. */
-type Point = { readonly changes?: object; readonly cv: Pairs; readonly isSubset?: boolean };
+/** `subset`: the number of rows, if the point trains on a part of its folds' rows. */
+type Point = {
+  readonly changes?: object;
+  readonly splits: readonly Split[];
+  readonly subset?: number | undefined;
+};
 
-type Plan = (folds: Pairs, classLabels: ArrayLike<unknown> | undefined) => Steps<readonly Point[]>;
+type Plan = (
+  splits: readonly Split[],
+  classLabels: ArrayLike<unknown> | undefined,
+) => Steps<readonly Point[]>;
 
 /** The scores of a point that has too few rows for the estimator. */
-function skipPoint({ cv, isSubset }: Point, error: unknown) {
+function skipPoint({ splits, subset }: Point, error: unknown) {
   const isRefusal = error instanceof SystemError && ['ERR_DATA', 'ERR_CONFIG'].includes(error.code);
-  if (isSubset !== true || !isRefusal) throw error;
-  const text = `learningCurve has no scores for ${cv[0]![0].length} rows: ${error.message}`;
+  if (subset === undefined || !isRefusal) throw error;
+  const text = `learningCurve has no scores for ${subset} rows: ${error.message}`;
   warnOnce(text, 'TOO_FEW_ROWS');
-  return { trainScore: cv.map(() => NaN), testScore: cv.map(() => NaN) };
+  return { trainScore: splits.map(() => NaN), testScore: splits.map(() => NaN) };
 }
 
 /** Cross-validates each of the points that `plan` derives from the folds. */
@@ -62,13 +76,12 @@ function scorePoints(
       signal,
     );
     const scores: CurveScores = { trainScores: [], testScores: [] };
-    const pairs = splits.map(({ train, holdout }) => [train, holdout] as const);
-    for (const point of await runCooperatively(plan(pairs, classLabels), signal)) {
-      const { changes, cv } = point;
+    for (const point of await runCooperatively(plan(splits, classLabels), signal)) {
+      const { changes } = point;
       const estimator = changes ? (model.clone(changes as never) as AnyEstimator) : model;
       const folds = await crossValidate(estimator, rows, labels as never, {
         ...others,
-        cv,
+        cv: toFoldSource(point.splits),
         returnTrainScore: true,
       }).catch((error: unknown) => skipPoint(point, error));
       scores.trainScores.push(folds.trainScore);
@@ -127,22 +140,24 @@ export async function learningCurve<Model>(
   const { trainSizes: sizes = [0.1, 0.325, 0.55, 0.775, 1], ...others } = options;
   let trainSizes: number[] = [];
   const scores = await scorePoints({ model, X, y }, others, function* (folds, classLabels) {
-    trainSizes = resolveSizes(
-      sizes,
-      minBy(folds, ([train]) => train.length),
-    );
     const prng = createPrng(options.randomState ?? 1);
-    const points = trainSizes.map((size) => ({
-      size,
-      isSubset: size < trainSizes.at(-1)!,
-      cv: [] as Pairs[number][],
-    }));
-    for (const [train, test] of folds) {
-      const shuffled = yield* putClassesFirst(shuffle(prng, Int32Array.from(train)), classLabels);
-      for (const { size, cv } of points)
-        cv.push([yield* sortInSteps(new Float64Array(shuffled.subarray(0, size))), test]);
+    const [states, lengths]: [PrngState[], number[]] = [[], []];
+    for (const { train } of folds) {
+      states.push(prng.state());
+      lengths.push(shuffle(prng, train.slice()).length);
+      yield;
     }
-    return points;
+    trainSizes = resolveSizes(sizes, minBy(lengths, Number));
+    return trainSizes.map((size) => ({
+      subset: size < trainSizes.at(-1)! ? size : undefined,
+      splits: folds.map((fold, i) => ({
+        get train() {
+          const shuffled = shuffle(resumePrng(states[i]!), fold.train.slice());
+          return runToCompletion(putClassesFirst(shuffled, classLabels)).subarray(0, size).sort();
+        },
+        holdout: fold.holdout,
+      })),
+    }));
   });
   return toNamedTuple({ trainSizes, ...scores });
 }
@@ -169,7 +184,7 @@ export async function validationCurve<Model>(
       "validationCurve needs options such as { paramName: 'alpha', paramRange: [0.1, 1] }",
       options,
     );
-  const plan = (cv: Pairs) =>
-    toSteps(Array.from(paramRange, (value) => ({ changes: { [paramName]: value }, cv })));
+  const plan: Plan = (splits) =>
+    toSteps(Array.from(paramRange, (value) => ({ changes: { [paramName]: value }, splits })));
   return toNamedTuple(await scorePoints({ model, X, y }, others as never, plan));
 }

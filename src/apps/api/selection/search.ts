@@ -29,7 +29,7 @@ import {
   type FoldPart,
 } from './folds.ts';
 import { configError } from '../../../base/errors.ts';
-import { planFits } from './plan-lanes.ts';
+import { countKeptFolds, planFits } from './plan-lanes.ts';
 import { tabulateCandidates } from './scoring-columns.ts';
 import {
   describeNaNScore,
@@ -194,6 +194,8 @@ async function searchRows<Params, Fitted>(
   const { lanes, settings, refitSettings } = planTrials(model, X, trialCount, options);
   const register = createInputCache();
   const selected: Promise<Record<'train' | 'test', FoldPart>>[] = [];
+  const keptFolds = countKeptFolds(X);
+  const select = (fold: number) => runCooperatively(folds.select(fold), options.signal);
   const summary = await tune(candidates, {
     ...sampling,
     space,
@@ -202,11 +204,11 @@ async function searchRows<Params, Fitted>(
     folds: folds.splits.length,
     lanes,
     async runTrial(params, fold) {
-      selected[fold] ??= runCooperatively(folds.select(fold), options.signal).then((parts) => {
-        Object.values(parts).forEach(register);
-        return parts;
-      });
-      const parts = await selected[fold];
+      const parts = await (fold < keptFolds
+        ? (selected[fold] ??= select(fold).then(
+            (both) => (Object.values(both).forEach(register), both),
+          ))
+        : select(fold));
       const estimator = model.clone({ ...settings, ...folds.settings, ...params });
       const fitted = await folds.fit(estimator, fold, parts).catch(reportDivergence);
       if (typeof fitted === 'string') return fitted;

@@ -2,18 +2,28 @@
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { isList } from '../../../data/cells/values.ts';
 import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
-import { forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { forEachInSteps, toSteps, type Steps } from '../../../base/steps.ts';
 
 type IndexPairs = Iterable<readonly ArrayLike<number>[]>;
 
 /** A splitter such as `KFold`, or a `[train, test]` pair of row indices for each fold. */
 export type FoldSource = IndexPairs | { split(X: never, y: never, groups: never): IndexPairs };
 
-/** What `split` of the library's own splitters does, in steps. A split is valid only until the next is read. */
-export const splitterSteps = new WeakMap<
-  object,
-  (X: object, y: RowAttributes['labels'], groups: RowAttributes['groups']) => Steps<Iterable<Split>>
->();
+export type SplitterSteps = (
+  X: object,
+  y: RowAttributes['labels'],
+  groups: RowAttributes['groups'],
+) => Steps<readonly Split[]>;
+
+/** What `split` of the library's own splitters does, in steps, and without listing the rows of all folds at once. */
+export const splitterSteps = new WeakMap<object, SplitterSteps>();
+
+/** Passes splits on as `cv`. */
+export function toFoldSource(splits: readonly Split[]): FoldSource {
+  const cv = { [Symbol.iterator]: () => splits.map((one) => [one.train, one.holdout]).values() };
+  splitterSteps.set(cv, () => toSteps(splits));
+  return cv;
+}
 
 /** The library's splitters that divide the rows without regard to their groups. */
 export const ungroupedSplitters = new WeakSet<object>();
@@ -27,22 +37,15 @@ export function requireGroupSplitter(cv: object): void {
 export const isFoldSource = (cv: unknown): cv is FoldSource =>
   typeof cv === 'object' && cv !== null && ('split' in cv || Symbol.iterator in cv);
 
-function* toPairs(splits: Iterable<Split>): IndexPairs {
-  for (const { train, holdout } of splits) yield [train, holdout];
-}
-
 /** @throws ERR_CONFIG unless every fold has two non-empty lists of row indices */
 export function* readSplits(
   cv: FoldSource,
   X: unknown,
   { rows, labels, groups }: RowAttributes,
 ): Steps<readonly Split[]> {
-  const own = 'split' in cv ? splitterSteps.get(cv) : undefined;
-  const pairs = own
-    ? toPairs(yield* own(X as object, labels, groups))
-    : 'split' in cv
-      ? cv.split(X as never, labels as never, groups as never)
-      : cv;
+  const own = yield* splitterSteps.get(cv)?.(X as object, labels, groups) ?? toSteps(undefined);
+  if (own?.every(({ holdout }) => holdout.length > 0)) return own;
+  const pairs = 'split' in cv ? cv.split(X as never, labels as never, groups as never) : cv;
   const splits: Split[] = [];
   function* readSide(pair: readonly ArrayLike<number>[], side: number) {
     const place = `cv[${splits.length}]`;

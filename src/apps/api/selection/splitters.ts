@@ -22,7 +22,12 @@ import {
 import type { DependenceOptions } from '../inputs/row-values.ts';
 import { countRows, readRowValues, readValues, type Data } from '../inputs/selection.ts';
 import { createPrng } from '../../../base/prng.ts';
-import { requireGroupSplitter, splitterSteps, ungroupedSplitters } from './split-lists.ts';
+import {
+  requireGroupSplitter,
+  splitterSteps,
+  ungroupedSplitters,
+  type SplitterSteps,
+} from './split-lists.ts';
 
 /** Options of `KFold` and its stratified and grouped variants. */
 export type KFoldOptions = {
@@ -96,7 +101,7 @@ function readGroupsArgument(name: string, third: unknown): DependenceOptions {
 
 function defineSplitter<Options extends { readonly nSplits?: number }>(
   { name, keys, isGrouped = false, folds = { min: 2, usual: 5 } }: SplitterSpec,
-  createSplits: (input: SplitInput, options: Options) => Steps<Iterable<Split>>,
+  createSplits: (input: SplitInput, options: Options) => Steps<readonly Split[]>,
 ): SplitterClass<Options> {
   class NamedSplitter implements Splitter {
     readonly nSplits: number;
@@ -130,7 +135,7 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
       return Array.from(runToCompletion(this.#split(...data)), toFold);
     }
 
-    *#split(...[rows, y, third]: Parameters<Splitter['split']>): Steps<Iterable<Split>> {
+    *#split(...[rows, y, third]: Parameters<Splitter['split']>): Steps<readonly Split[]> {
       const X = rows as Data;
       if (typeof X !== 'object' || X === null || !(countRows(X) >= 0))
         throw configError(
@@ -176,24 +181,11 @@ function* readClasses(name: string, { X, y }: SplitInput): Steps<string[]> {
   );
 }
 
-/** The folds of unshuffled rows, in linear memory. They share their lists, so each is valid only until the next. */
-function* iterateRanges(rows: number, folds: number): Iterable<Split> {
-  const [indices, others] = [listIndices(rows), listIndices(rows)];
-  for (let fold = 0, first = 0; fold < folds; fold++) {
-    const holdout = indices.subarray(first, first + Math.ceil((rows - fold) / folds));
-    others.set(indices.subarray(0, first), holdout.length);
-    yield { train: others.subarray(holdout.length), holdout };
-    first += holdout.length;
-  }
-}
-
 const defineKFold = (name: string, { isStratified = false, isGrouped = false } = {}) =>
   defineSplitter<KFoldOptions>(
     { name, isGrouped, keys: { shuffle: 'boolean', randomState: 'number' } },
     function* (input, { shuffle = false, randomState }) {
       const rows = countRows(input.X);
-      if (!(shuffle || isStratified || isGrouped) && input.folds <= rows)
-        return iterateRanges(rows, input.folds);
       const labels = isStratified ? yield* readClasses(name, input) : undefined;
       return yield* createCrossValidationSplits(
         { rows, groups: input.groups, labels },
@@ -361,6 +353,11 @@ export const StratifiedShuffleSplit: SplitterClass<ShuffleSplitOptions> = define
   { isStratified: true },
 );
 
+const listSplits = (splitter: Splitter, ...data: Parameters<SplitterSteps>) =>
+  splitterSteps.get(splitter)!(...data);
+
+const createRowFolds = (X: object) => new KFold(Math.max(2, countRows(X as Data)));
+
 /**
  * A fold for each row, which is its only test row. Use it as `cv` on very few rows: it fits one model for each. R² and
  * AUC are undefined on one row, so choose another `scoring`.
@@ -372,6 +369,8 @@ export class LeaveOneOut {
   constructor();
   constructor(...extra: unknown[]) {
     checkExtraArguments('LeaveOneOut', extra);
+    if (new.target === LeaveOneOut)
+      splitterSteps.set(this, (X) => listSplits(createRowFolds(X), X, undefined, undefined));
   }
 
   /** The number of rows. */
@@ -383,7 +382,7 @@ export class LeaveOneOut {
   split(X: object): [train: number[], test: number[]][];
   split(X: object, _y?: unknown, groups?: unknown): [train: number[], test: number[]][] {
     readGroupsArgument('LeaveOneOut', groups);
-    return new KFold(Math.max(2, this.getNSplits(X))).split(X);
+    return createRowFolds(X).split(X);
   }
 }
 
@@ -413,6 +412,13 @@ function defineRepeated(
         () => new Base({ nSplits, shuffle: true, randomState: prng.uint32() >>> 1 }),
       );
       this.nSplits = nSplits * nRepeats;
+      if (new.target === Repeated) splitterSteps.set(this, (...data) => this.#split(...data));
+    }
+
+    *#split(...data: Parameters<SplitterSteps>): Steps<readonly Split[]> {
+      const repeats: (readonly Split[])[] = [];
+      for (const splitter of this.#repeats) repeats.push(yield* listSplits(splitter, ...data));
+      return repeats.flat();
     }
 
     getNSplits(): number {
