@@ -2,22 +2,26 @@
 import type { Samples, Target } from './dataset.ts';
 import type { Schema, TargetColumn } from './schema.ts';
 
+const toRef = ({ name, heading, at }: TargetColumn) =>
+  heading === undefined ? { name, at } : { name, heading, at };
+
+/** The targets as ignored columns. The schemas of all targets share these objects. */
+const ignoredTargets = new WeakMap<object, Schema['leftOut']>();
+
 /** The schema of a model that predicts one of several targets. The other targets become ignored columns. */
 export function schemaForTarget({ targets = [], ...schema }: Schema, name: string): Schema {
-  const toRef = ({ name, heading, at }: TargetColumn) =>
-    heading === undefined ? { name, at } : { name, heading, at };
-  const selected = targets.find((target) => target.name === name);
-  const others = targets.filter((target) => target !== selected);
+  const index = targets.findIndex((target) => target.name === name);
+  const selected = targets[index];
+  const ignored =
+    ignoredTargets.get(targets) ?? targets.map((one) => ({ ...toRef(one), why: 'asked' as const }));
+  ignoredTargets.set(targets, ignored);
   return {
     ...schema,
     label:
       selected === undefined
         ? null
         : { ...toRef(selected), ...('form' in selected && { form: selected.form }) },
-    leftOut: [
-      ...schema.leftOut,
-      ...others.map((other) => ({ ...toRef(other), why: 'asked' as const })),
-    ],
+    leftOut: schema.leftOut.concat(ignored.toSpliced(index, selected ? 1 : 0)),
   };
 }
 

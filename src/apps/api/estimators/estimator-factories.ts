@@ -71,6 +71,7 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
           return new MultiOutputModel(
             await fitRows(model, options, describeOutputs(X, y, call), labels),
             open,
+            options,
           );
         const validation = readValidationRows(call, y);
         const evalSets = describeEvalSets(given?.evalSet, { X, y });

@@ -12,12 +12,15 @@ import type { WeightOptions } from '../inputs/row-values.ts';
 import { callMethod } from '../selection/scoring.ts';
 import { throwMissingMember } from './attributes.ts';
 import { addFittedMembers, type FittedModel } from './fitted-model.ts';
-import { findFitted, registerFitted, type Fitted } from './fitted.ts';
+import { findFitted, type Fitted } from './fitted.ts';
 import { RegressionModel } from './regression-model.ts';
 import type { TargetModel } from './targets-model.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
-import { runCooperatively, startSlice } from '../../../base/run-cooperatively.ts';
-import { mapInSteps, cellCost } from '../../../base/steps.ts';
+import { startSlice } from '../../../base/run-cooperatively.ts';
+import type { FitOptions } from '../estimators/estimator.ts';
+import { captureData } from '../inputs/capture-input.ts';
+import type { Predictor } from './predictor.ts';
+import { createTargetsPredictor } from './targets-predictor.ts';
 import { declareNoOptions } from '../options/resolve-options.ts';
 import { isInFamily } from '../../../models/traits/families.ts';
 
@@ -45,10 +48,12 @@ export class MultiOutputModel<Output = number> {
   /** The model of each output, with its coefficients and explanations. `instanceof` gives its class. */
   readonly estimators: readonly TargetModel[];
 
-  constructor(fitted: Fitted, open: (fitted: Fitted) => TargetModel) {
-    registerFitted(this, fitted);
+  readonly #predictor: Predictor<unknown[]>;
+
+  constructor(fitted: Fitted, open: (fitted: Fitted) => TargetModel, options: FitOptions = {}) {
     const targets = listTargetNames(fitted.facts) ? splitTargets(fitted) : [{ trained: fitted }];
     this.estimators = targets.map(({ trained }) => open({ ...fitted, ...trained }));
+    this.#predictor = createTargetsPredictor(this, fitted, options, this.estimators);
   }
 
   /** Outputs × columns: the coefficients of a linear regressor. @throws ERR_CONFIG for another model */
@@ -68,13 +73,8 @@ export class MultiOutputModel<Output = number> {
   }
 
   /** Rows × outputs. */
-  async predict(X: Numbers, options: AbortOptions = {}): Promise<Output[][]> {
-    const columns = await this.#callAll('predict', X, options);
-    const readRow = (row: number) => columns.map((column) => column[row] as Output);
-    return runCooperatively(
-      mapInSteps(columns[0]!.length, cellCost * columns.length, readRow),
-      options.signal,
-    );
+  predict(X: Numbers, options: AbortOptions = {}): Promise<Output[][]> {
+    return this.#predictor.predict(X, options) as Promise<Output[][]>;
   }
 
   /** The outputs of one row, computed synchronously in the caller's thread. */
@@ -107,7 +107,8 @@ export class MultiOutputModel<Output = number> {
     return (first as RegressionModel).apply<Leaves>(X, options);
   }
 
-  #callAll(method: string, X: Numbers, { signal }: AbortOptions) {
+  #callAll(method: string, given: Numbers, { signal }: AbortOptions) {
+    const X = captureData(given, this.#predictor.options);
     return awaitAllSettled(
       this.estimators.map((model) => callMethod(model, method, { X, signal })),
     );
@@ -117,8 +118,9 @@ export class MultiOutputModel<Output = number> {
   async score(X: Numbers, y: LabelMatrix, options?: WeightOptions): Promise<Metrics> {
     if (!isLabelMatrix(y)) throw configError('y must have a list of targets for each row', y);
     const columns = Object.values(splitOutputs(y, this.estimators.length));
+    const rows = captureData(X, this.#predictor.options);
     const score = (model: { score(...args: unknown[]): Promise<Metrics> }, j: number) =>
-      model.score(X, columns[j], options);
+      model.score(rows, columns[j], options);
     return averageMetrics(await awaitAllSettled(this.estimators.map(score)));
   }
 }

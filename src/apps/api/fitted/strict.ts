@@ -77,21 +77,26 @@ function createCellRule(
   return (_, cell) => (isValid(cell) ? undefined : describeReadable(feature));
 }
 
+/** A check has an index of all categories. */
+const checks = new WeakMap<Schema, RowCheck>();
+
 /** The check of a model's rows; undefined without `strict`. */
 export function createRowCheck(
   { facts }: { readonly facts: AnyFacts },
   { strict = false }: RowChecks,
 ): RowCheck | undefined {
   const schema = facts.schema;
-  return strict && schema !== undefined ? createStrictCheck(schema) : undefined;
+  if (!strict || schema === undefined) return undefined;
+  if (!checks.has(schema)) checks.set(schema, createStrictCheck(schema));
+  return checks.get(schema);
 }
 
 /** @throws ERR_DATA `row.city must be one of …`, from the returned function */
 function createStrictCheck(schema: Schema): RowCheck {
-  const { features, leftOut, label } = schema;
+  const { features, leftOut, label, targets = [] } = schema;
   const rules = features.map((feature) => createCellRule(feature, schema));
   const convert = findCellConverter(schema);
-  const others = [...leftOut, ...(label ? [label] : [])].map(({ name }) => name);
+  const others = [...leftOut, ...targets, ...(label ? [label] : [])].map(({ name }) => name);
   return (row, path) => {
     const names = matchColumnNames(row, schema);
     const known = new Set([...names, ...others]);

@@ -13,13 +13,15 @@ import {
   type EstimatorOf,
   type Hyperparameters,
 } from './fitted-params.ts';
-import { registerFitted, saveFitted, type Fitted, type FitSummary } from './fitted.ts';
+import { saveFitted, type Fitted, type FitSummary } from './fitted.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
-import { createRowCheck, type RowChecks } from './strict.ts';
+import type { Predictor } from './predictor.ts';
+import type { RowChecks } from './strict.ts';
+import { createTargetsPredictor } from './targets-predictor.ts';
 import { awaitAllSettled } from '../../../base/lists.ts';
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
-import type { InputData, InputOptions } from '../inputs/input-types.ts';
+import type { InputData } from '../inputs/input-types.ts';
 import { withSharedTable } from '../inputs/table-input.ts';
 import { isStream } from '../tables/sources.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
@@ -61,6 +63,7 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   readonly #fitted: Fitted;
   readonly #options: FitOptions;
   readonly #models: ReadonlyMap<Name, Model>;
+  readonly #predictor: Predictor<unknown[]>;
 
   constructor(fitted: Fitted, open: ModelFactory<Model>, options: FitOptions = {}) {
     this.#options = predictionOptions(options);
@@ -69,8 +72,9 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     });
     this.targets = models.map(([name]) => name);
     this.summary = fitted.summary;
-    this.#fitted = registerFitted(this, fitted);
+    this.#fitted = fitted;
     this.#models = new Map(models);
+    this.#predictor = createTargetsPredictor(this, fitted, options, [...this.#models.values()]);
   }
 
   /** The model of one target, with its probabilities, reports and explanations. @throws ERR_CONFIG for another name */
@@ -85,15 +89,10 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     X: Data<R>,
     checks: PredictOptions = {},
   ): Promise<PredictedTargets<Name, Model>[]> {
-    const predict = (data: unknown) =>
-      this.#mapTargets((model) => model.predict(data as never, checks));
-    const check = createRowCheck(splitTargets(this.#fitted)[0]!.trained, checks);
-    const predictions = await (isStream(X)
-      ? this.#share({ X }, { check, signal: checks.signal }, predict)
-      : predict(captureData(X, { ...this.#options, ...checks })));
+    const predictions = await this.#predictor.predict(X, checks);
     const readRow = (row: number) =>
-      Object.fromEntries(predictions.map(([name, all]) => [name, all[row]]));
-    const rows = mapInSteps(predictions[0]![1].length, 4 * cellCost * predictions.length, readRow);
+      Object.fromEntries(this.targets.map((name, t) => [name, predictions[row]![t]]));
+    const rows = mapInSteps(predictions.length, 4 * cellCost * this.targets.length, readRow);
     return (await runCooperatively(rows, checks.signal)) as PredictedTargets<Name, Model>[];
   }
 
@@ -126,7 +125,7 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
       );
     const input = { X, ...(y && { targets: y }) };
     const scores = await (isStream(X)
-      ? this.#share(input, { compared: true, ...options }, score)
+      ? this.#share(input, options, score)
       : score(captureData(X, this.#options), y));
     return Object.fromEntries(scores) as Record<Name, Metrics>;
   }
@@ -134,14 +133,14 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   /** A stream can be read only once, so the models of all targets share one copy of it. */
   #share<T>(
     input: InputData,
-    { signal, ...options }: Pick<InputOptions, 'check' | 'compared'> & AbortOptions,
+    { signal }: AbortOptions,
     use: (data: object) => Promise<T>,
   ): Promise<T> {
     const like = extractPreprocessing('samples', this.#fitted);
     return withSharedTable(
       { job: 'predict', options: addSignal({}, signal) },
       input,
-      { ...options, labels: 'none', like },
+      { compared: true, labels: 'none', like },
       use,
     );
   }

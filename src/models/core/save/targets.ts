@@ -38,15 +38,14 @@ export function splitTargetsWith<T extends Named>(
   deriveSchema: typeof schemaForTarget,
 ): readonly TargetModel<T>[] {
   const { targets, schema, ...shared } = facts;
-  const hasNumber = (tensor: T) => /^\d+\./.test(tensor.name);
+  const [common, own] = [[] as T[], targets!.map((): T[] => [])];
+  for (const tensor of tensors) {
+    const [prefix, t] = /^(\d+)\./.exec(tensor.name) ?? [];
+    if (prefix) own[Number(t)]?.push({ ...tensor, name: tensor.name.slice(prefix.length) });
+    else common.push(tensor);
+  }
   return targets!.map(({ name, facts: targetFacts }, t) => {
-    const prefix = `${t}.`;
-    const named = tensors.flatMap((tensor) => {
-      if (tensor.name.startsWith(prefix)) {
-        return [{ ...tensor, name: tensor.name.slice(prefix.length) }];
-      }
-      return hasNumber(tensor) ? [] : [tensor];
-    });
+    const named = [...common, ...own[t]!];
     const columns = schema === undefined ? {} : { schema: deriveSchema(schema, name) };
     return {
       name,
