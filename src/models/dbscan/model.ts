@@ -29,6 +29,7 @@ import { estimateSearchNs, findNearestPoints, locatePoints } from '../neighbours
 import { createSweep } from '../neighbours/sweep.ts';
 import { estimatePointBytes, storePoints } from '../neighbours/store.ts';
 import { checkPoints } from '../neighbours/stored.ts';
+import { findOriginals } from './copies.ts';
 import { countNoise, toClusterPredictions } from './labels.ts';
 import { isWithin, noise, type DbscanFacts } from './one-row.ts';
 import { dbscanBalls } from './program.ts';
@@ -110,6 +111,34 @@ async function linkCorePoints(session: Session, data: Samples, points: Points, v
   return { at: parents, nClusters };
 }
 
+/** `linkCorePoints`, on the distinct points if most are copies. */
+async function linkDistinctPoints(
+  session: Session,
+  data: Samples,
+  points: Points,
+  values: Options,
+) {
+  const { arena } = session.host;
+  const steps = findOriginals(points.facts, viewTensors(arena, points));
+  const originals = await runCooperatively(steps, session.signal);
+  const distinct = findIndices(originals, (original, point) => original === point);
+  if (2 * distinct.length > data.rows) return linkCorePoints(session, data, points, values);
+  const mark = arena.mark();
+  const rows = takeSamples(arena, data, distinct);
+  const stored = await storePoints(session, rows, { ...values, like: points });
+  const { at, nClusters } = await linkCorePoints(session, rows, stored, values);
+  const clusters = new Int32Array(data.rows);
+  distinct.forEach((point, i) => (clusters[point] = arena.i32[at / 4 + i]!));
+  arena.release(mark);
+  return {
+    at: allocateIntegers(
+      arena,
+      originals.map((point) => clusters[point]!),
+    ),
+    nClusters,
+  };
+}
+
 /** The cluster of each row, by the nearest core point. */
 async function assignRows(
   session: Session,
@@ -155,7 +184,7 @@ async function clusterCorePoints(
   }
   const rows = core.length === data.rows ? data : takeSamples(arena, data, core);
   const points = rows === data ? all : await storePoints(session, rows, { ...values, like: all });
-  const { at, nClusters } = await linkCorePoints(session, rows, points, values);
+  const { at, nClusters } = await linkDistinctPoints(session, rows, points, values);
   const tensors = [...points.tensors.filter(isKept), toIntegerTensor('targets', at, core.length)];
   return { facts: { ...points.facts, nClusters }, tensors };
 }
