@@ -20,6 +20,7 @@ import {
   type Schema,
 } from '../../engine/dataset/schema.ts';
 import { readCell, matchColumnNames, type Row } from './cells.ts';
+import { sortColumns, type EncodedRow } from '../core/predict/sparse-row.ts';
 import { createWordEncoder } from './words.ts';
 import { subtractOffset } from '../../data/cells/numbers.ts';
 import { foldName } from '../../base/column-names.ts';
@@ -30,8 +31,13 @@ import {
   parsesCells,
 } from '../../data/cells/unreadable.ts';
 
-/** Encodes a cell into the feature vector `x`. `since`: the start date, if the feature is a date difference. */
-type CellWriter = (cell: Cell, x: Float32Array | Float64Array, since: Cell) => void;
+type Cells = (Float32Array | Float64Array) & EncodedRow;
+
+/**
+ * Encodes a cell into the feature vector `x`, and adds the columns that it sets to `written`. `since`: the start date, if
+ * the feature is a date difference.
+ */
+type CellWriter = (cell: Cell, x: Cells, written: number[], since: Cell) => void;
 
 type NumericColumn = NumberColumn | CodeColumn;
 
@@ -40,6 +46,11 @@ type TextRules = {
   readonly toText: (cell: Cell) => string;
   readonly codes: ReadonlySet<string>;
 };
+
+function setOne(x: Cells, written: number[], column: number): void {
+  x[column] = 1;
+  written.push(column);
+}
 
 function createNumberWriter(
   feature: NumericColumn,
@@ -66,7 +77,7 @@ function createNumberWriter(
     const rule = `row.${sourceColumnName(checked)} must be ${describeReadable(checked)}, or null`;
     throw new SystemError('ERR_DATA', `${rule}, got ${JSON.stringify(text.slice(0, 40))}`);
   };
-  return (cell, x, since) => {
+  return (cell, x, written, since) => {
     let value = Number(cell);
     if (!isPlain || typeof cell !== 'number' || !Number.isFinite(cell)) {
       value = parseCell(cell, read) - (other ? parseCell(since, readSince) : 0);
@@ -80,7 +91,8 @@ function createNumberWriter(
         `row.${name} needs a number, since the imported model has no imputer`,
       );
     x[to] = isFilled ? value : mean;
-    if (!isFilled && missing !== undefined) x[missing] = 1;
+    written.push(to);
+    if (!isFilled && missing !== undefined) setOne(x, written, missing);
     if (Math.abs(Math.fround(x[to])) === Infinity) {
       const rule = `row.${name} is beyond the range of 32-bit floats`;
       throw new SystemError('ERR_DATA', `${rule}, got ${String(cell)}`);
@@ -94,11 +106,12 @@ function createCategoryWriter(
   { toText, codes }: TextRules,
 ): CellWriter {
   const indices = indexCategories(categories);
-  return (cell, x) => {
+  return (cell, x, written) => {
     const text = indices.has(cell as string) ? (cell as string) : toText(cell);
     const index = codes.has(text) ? undefined : findCategory(indices, text);
-    if (index !== undefined) x[to + index] = 1;
-    else if (missing !== undefined && (isMissing(text) || codes.has(text))) x[missing] = 1;
+    if (index !== undefined) setOne(x, written, to + index);
+    else if (missing !== undefined && (isMissing(text) || codes.has(text)))
+      setOne(x, written, missing);
   };
 }
 
@@ -109,9 +122,9 @@ function createDatePartWriter(
   { toText }: TextRules,
 ): CellWriter {
   const read = createCellParser(feature, schema);
-  return (cell, x) => {
+  return (cell, x, written) => {
     const value = read(toText(cell));
-    if (!Number.isNaN(value)) x[feature.to + value] = 1;
+    if (!Number.isNaN(value)) setOne(x, written, feature.to + value);
   };
 }
 
@@ -124,15 +137,18 @@ function createCellWriter(feature: FeatureColumn, schema: Schema): CellWriter {
   }
   if (feature.kind !== 'words') return createNumberWriter(feature, schema, texts);
   const write = createWordEncoder(feature);
-  return (cell, x) => write(texts.toText(cell), x);
+  return (cell, x, written) => write(texts.toText(cell), x, written);
 }
 
-/** `Cells`: the type of the result, which is Float64Array for a model with remainders. */
+/**
+ * `hasRemainders`: the result is a Float64Array. `isTransient`: it is valid only until the next call. A row of mostly
+ * zeros then takes no time for them.
+ */
 export function createRowEncoder(
   schema: Schema,
   columns: number,
-  Cells: Float32ArrayConstructor | Float64ArrayConstructor = Float32Array,
-): (row: Row) => Float32Array | Float64Array {
+  { hasRemainders = false, isTransient = false } = {},
+): (row: Row) => Cells {
   const { features, rewritten } = schema;
   const writers = features.map((feature) => createCellWriter(feature, schema));
   const sourceNames = features.map(sourceColumnName);
@@ -144,9 +160,15 @@ export function createRowEncoder(
   );
   const resolve = (cell: Cell, name: string) =>
     isDate(cell) ? resolveDate(cell, dateForms.get(name)) : cell;
+  const isSparse = isTransient && columns > 4 * (features.length + 16);
+  let spare: Cells | undefined;
   return (row) => {
     const names = rewritten ? matchColumnNames(row, schema) : sourceNames;
-    const x = new Cells(columns);
+    const x: Cells = spare ?? new (hasRemainders ? Float64Array : Float32Array)(columns);
+    const written: number[] = [];
+    // An error leaves `x` half written.
+    spare = undefined;
+    for (const column of x.nonzeros ?? []) x[column] = 0;
     const vectors = hasVectors ? new Map() : undefined;
     for (let i = 0; i < writers.length; i++) {
       const name = names[i]!;
@@ -163,8 +185,9 @@ export function createRowEncoder(
       const other = since[i];
       const start =
         other === undefined ? other : resolve(readCell(row, other, 'row', { convert }), other);
-      writers[i]!(resolve(cell, sourceNames[i]!), x, start);
+      writers[i]!(resolve(cell, sourceNames[i]!), x, written, start);
     }
+    if (isSparse) [spare, x.nonzeros] = [x, sortColumns(written)];
     return x;
   };
 }

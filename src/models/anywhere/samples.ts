@@ -51,12 +51,12 @@ function createReader(
   facts: EncodingFacts,
   allowsNaN: boolean,
 ): (row: RowInput) => Float32Array | Float64Array | number[] {
-  const { schema, features } = facts;
+  const { schema, features, hasRemainders = false } = facts;
   const offsets = listOffsets(facts);
-  const round = facts.hasRemainders ? Number : Math.fround;
+  const round = hasRemainders ? Number : Math.fround;
   const read =
     schema &&
-    createRowEncoder(nameByPosition(schema), features, facts.hasRemainders && Float64Array);
+    createRowEncoder(nameByPosition(schema), features, { hasRemainders, isTransient: true });
   return (given) => {
     const row = toRowInput(facts, given);
     // The check is needed at run time, since a request may contain anything.
@@ -76,6 +76,7 @@ function createReader(
   };
 }
 
+/** Returns a function for the numbers of a row. They are valid until its next call. */
 export function createEncoder(
   facts: EncodingFacts,
   allowsNaN = false,

@@ -41,7 +41,7 @@ export function createWordEncoder({ words, rarity, cut, separator, to }: WordsCo
   const tokenize = separator
     ? (text: string) => splitTags(text, separator)
     : createTokenizer(words, cut);
-  return (text: string, x: Float32Array | Float64Array): void => {
+  return (text: string, x: Float32Array | Float64Array, written: number[]): void => {
     const counts = new Map<number, number>();
     const tokens = tokenize(text);
     for (const word of hasPairs ? addBigrams(tokens) : tokens) {
@@ -53,6 +53,7 @@ export function createWordEncoder({ words, rarity, cut, separator, to }: WordsCo
       const weight = rarity === undefined ? count : (1 + Math.log(count)) * rarity[index]!;
       squares += weight ** 2;
       x[to + index] = weight;
+      written.push(to + index);
     }
     const length = rarity === undefined ? 1 : Math.sqrt(squares);
     for (const index of counts.keys()) x[to + index]! /= length;

@@ -1,5 +1,6 @@
 // Scores one row in the caller's thread, as the kernel bayes_scores does for many.
 import type { Tensors } from '../store/tensors.ts';
+import type { EncodedRow } from '../core/predict/sparse-row.ts';
 import {
   countTableCells,
   fillTable,
@@ -19,11 +20,11 @@ export const readStatistics = ({ floats, integers }: Tensors): Statistics =>
 export function createBayesScorer(
   facts: BayesFacts & { readonly scale: number },
   tensors: Tensors,
-): (row: ArrayLike<number>, nonzeros?: ArrayLike<number>) => number[] {
+): (row: EncodedRow, nonzeros?: ArrayLike<number>) => number[] {
   const { features, classCounts, binarize, scale } = facts;
   const { width, lines } = measureTable(facts);
   const table = fillTable(facts, readStatistics(tensors), new Float64Array(countTableCells(facts)));
-  return (row, nonzeros) => {
+  return (row, nonzeros = row.nonzeros) => {
     const scores = Array.from(table.subarray(0, classCounts.length));
     for (let i = 0; i < (nonzeros?.length ?? features); i++) {
       const j = nonzeros?.[i] ?? i;

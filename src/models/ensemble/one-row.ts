@@ -1,5 +1,6 @@
 // Predicts one row with an ensemble in the caller's thread; predict.ts does the same for many rows.
 import { applyThreshold } from '../metrics/operating-point.ts';
+import { sortColumns, type EncodedRow } from '../core/predict/sparse-row.ts';
 import { createCombiner } from './combine.ts';
 import { createMemberEncoder } from './member-columns.ts';
 import { createInputReader, type RowOutput } from './outputs.ts';
@@ -16,7 +17,7 @@ import { findListedOffset } from '../core/model/facts.ts';
 
 /** Computes the outputs of a model from the numbers of a row. */
 export type OutputFunction = (
-  x: ArrayLike<number>,
+  x: EncodedRow,
   offsets?: {
     readonly baseMargin?: number | ArrayLike<number> | undefined;
     readonly exposure?: number | undefined;
@@ -26,9 +27,10 @@ export type OutputFunction = (
 /** Opens a member that is a model of the registry. */
 type MemberOpener<T> = (saved: ModelWith<T>, needs: ReadonlySet<OutputKind>) => OutputFunction;
 
-function listEntries(x: ArrayLike<number>, { scale, hasRemainders }: EnsembleFacts) {
+function listEntries(x: EncodedRow, { scale, hasRemainders }: EnsembleFacts) {
   const [indices, values]: [number[], number[]] = [[], []];
-  for (let j = 0; j < x.length; j++) {
+  for (let i = 0, count = (x.nonzeros ?? x).length; i < count; i++) {
+    const j = x.nonzeros?.[i] ?? i;
     if (x[j] === 0) continue;
     indices.push(j);
     values.push(hasRemainders ? x[j]! * scale : Math.fround(x[j]! * scale));
@@ -59,10 +61,17 @@ export function createEnsemblePredictor<T extends { readonly name: string }>(
     const compute: OutputFunction = isEnsemble(model)
       ? createEnsemblePredictor(model, open, own.has('scores'))
       : (plainMembers[model.model]?.(model.facts) ?? open(model, own));
-    const x = new (member.facts.hasRemainders ? Float64Array : Float32Array)(member.facts.features);
-    const encode = createMemberEncoder(facts, member, (column, value) => (x[column] = value));
+    const x: (Float32Array | Float64Array) & EncodedRow = new (
+      member.facts.hasRemainders ? Float64Array : Float32Array
+    )(member.facts.features);
+    const written: number[] = [];
+    const encode = createMemberEncoder(facts, member, (column, value) => {
+      x[column] = value;
+      written.push(column);
+    });
     return {
       x,
+      written,
       encode,
       compute,
       readInputs: createInputReader(facts, member),
@@ -76,8 +85,9 @@ export function createEnsemblePredictor<T extends { readonly name: string }>(
     const readOutput = (m: number) => outputs[m]!;
     for (const [m, member] of members.entries()) {
       if (member === undefined) continue;
-      member.x.fill(0);
+      for (const column of member.written.splice(0)) member.x[column] = 0;
       member.encode(entries, member.readInputs(readOutput));
+      member.x.nonzeros = row.nonzeros && sortColumns(member.written);
       outputs[m] = member.compute(member.x, member.listed ? offsets : undefined);
     }
     const output = combine(readOutput);

@@ -1,5 +1,6 @@
 // Scores of one row by a linear model, in the caller's thread: x·w + b for each column of weights.
 import type { Tensors } from '../store/tensors.ts';
+import type { EncodedRow } from '../core/predict/sparse-row.ts';
 import { isLogarithmic, type RegressionLoss } from '../metrics/losses.ts';
 
 type LinearMetadata = {
@@ -58,7 +59,7 @@ export const createLinearIntervalPredictor = ({
 export function createLinearScorer(
   { classes, features, scale, intercept, loss, exposure = -1 }: LinearMetadata,
   { floats }: Tensors,
-): (row: ArrayLike<number>, margins?: ArrayLike<number>) => number[] {
+): (row: EncodedRow, margins?: ArrayLike<number>) => number[] {
   const weights = floats('weights', features);
   const width = weights.length / features;
   const intercepts = typeof intercept === 'number' ? [intercept] : floats('intercept');
@@ -66,7 +67,9 @@ export function createLinearScorer(
     const scores = new Array<number>(width).fill(0);
     // A single margin belongs to the last score.
     for (let k = 0; k < margins.length; k++) scores[width - margins.length + k] = margins[k]!;
-    for (let j = 0; j < features; j++) {
+    const { nonzeros } = row;
+    for (let i = 0, count = nonzeros?.length ?? features; i < count; i++) {
+      const j = nonzeros ? nonzeros[i]! : i;
       const x = row[j]! * scale;
       if (x === 0) continue;
       for (let k = 0; k < width; k++) scores[k]! += x * weights[j * width + k]!;

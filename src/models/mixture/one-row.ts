@@ -1,4 +1,5 @@
 // Scores one row in the caller's thread, as the kernel mixture_expect does for many.
+import { createSparseSummer } from '../core/predict/sparse-row.ts';
 import type { Tensors } from '../store/tensors.ts';
 import { isFull, listConstants, type MixtureFacts } from './components.ts';
 
@@ -11,8 +12,15 @@ export function createMixtureScorer(
   const [means, factors] = [floats('means', d), floats('factors', d)];
   const [constants, hasRows] = [listConstants(facts, factors), isFull(facts.covarianceType)];
   const differences = new Float64Array(d);
-  return (row) =>
-    constants.map((constant, k) => {
+  const sumSquares = createSparseSummer(
+    constants.length,
+    d,
+    (k, j, x) => (factors[k * d + j]! * (Math.fround(x * scale) - means[k * d + j]!)) ** 2,
+  );
+  return (row) => {
+    const sums = hasRows ? undefined : sumSquares(row);
+    return constants.map((constant, k) => {
+      if (sums) return constant - sums[k]! / 2;
       let squares = 0;
       for (let i = 0; i < d; i++) {
         differences[i] = Math.fround(row[i]! * scale) - means[k * d + i]!;
@@ -23,4 +31,5 @@ export function createMixtureScorer(
       }
       return constant - squares / 2;
     });
+  };
 }

@@ -1,6 +1,7 @@
 // Evaluates a network for one row in the caller's thread; src/models/nets/pass.ts does the same for many rows.
 import { lastItem } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
+import { createSparseSummer, type EncodedRow } from '../core/predict/sparse-row.ts';
 import type { Tensors } from '../store/tensors.ts';
 import type { Activation, Layer } from './network.ts';
 import { codeLayer, netFromFacts, listTensorNumbers, type NetFacts } from './stored.ts';
@@ -114,11 +115,24 @@ export function createNetPredictor(
   const parameters = listTensorNumbers(net).map((number) => {
     return { weights: floats(`weights${number}`), bias: floats(`bias${number}`) };
   });
+  const standardize = (j: number, x: number) => scales[j]! * (x * scale - means[j]!);
+  const summers = net.layers.map(({ units, window }, l) => {
+    const { weights, bias } = parameters[l]!;
+    const term = (k: number, j: number, x: number) => weights[j * units + k]! * standardize(j, x);
+    const sum = createSparseSummer(units, facts.features, term);
+    return (row: EncodedRow) => (window ? undefined : sum(row)?.map((z, k) => z + bias[k]!));
+  });
   return (row) => {
-    const columns = new Float64Array(means).map((m, j) => scales[j]! * (row[j]! * scale - m));
     const layerOutputs: Float64Array[] = [];
     for (const [l, layer] of net.layers.entries()) {
-      const sums = computeSums(layer, layerOutputs[layer.from] ?? columns, parameters[l]!);
+      const input = layerOutputs[layer.from];
+      const sums =
+        (input ? undefined : summers[l]!(row)) ??
+        computeSums(
+          layer,
+          input ?? new Float64Array(means).map((_, j) => standardize(j, row[j]!)),
+          parameters[l]!,
+        );
       const shortcut = layer.plus === undefined ? undefined : layerOutputs[layer.plus]!;
       const activate = activationFunctions[layer.activation];
       layerOutputs.push(sums.map((z, i) => activate(z + (shortcut?.[i] ?? 0))));

@@ -59,7 +59,7 @@ const acceptAnyText = ({ recordsStrays: _, ...schema }: Schema): Schema => schem
 function createRangeCheck(model: RangedModel): (row: object) => ReadonlyMap<string, boolean> {
   const { ranges, features } = model;
   const schema = model.schema && nameByPosition(model.schema);
-  const encode = schema && createRowEncoder(acceptAnyText(schema), features);
+  const encode = schema && createRowEncoder(acceptAnyText(schema), features, { isTransient: true });
   const numeric = schema?.features.filter(hasRange) ?? [];
   const offsets = listOffsets(model);
   return (row) => {

@@ -120,11 +120,11 @@ export class Predictor<P> {
   readonly fitted: Fitted<ColumnFacts & AnyFacts>;
   /** The options of the fit that also apply to predictions. */
   readonly options: FitOptions;
-  /** The single-row model, its `strict` check and its encoder. All are created on first use. */
+  /** The single-row model, its encoders and an index of the columns. All are created on first use. */
   #rowModel: RowModel | undefined;
-  #check: ReturnType<typeof createRowCheck>;
   #encode: ReturnType<typeof createEncoder> | undefined;
   #encodeBatch: ReturnType<typeof createBatchEncoder> | undefined;
+  #indices: ReadonlyMap<string, number> | undefined;
   readonly #spec: PredictorSpec<P>;
   readonly #model: Model<Samples>;
 
@@ -144,10 +144,12 @@ export class Predictor<P> {
 
   /** Index of a name in `columns`. @throws ERR_CONFIG for an unknown column */
   findColumn(column: string): number {
+    const indices = (this.#indices ??= new Map(
+      this.columns.map((name, i) => [name, i] as const).reverse(),
+    ));
     // Columns of Extended JSON were once named after their wrappers: `size.$numberInt`.
-    const name = this.columns.includes(column) ? column : String(column).replaceAll(/\.\$\w+/g, '');
-    const index = this.columns.indexOf(name);
-    if (index >= 0) return index;
+    const index = indices.get(column) ?? indices.get(String(column).replaceAll(/\.\$\w+/g, ''));
+    if (index !== undefined) return index;
     throw configError(`column must be one of ${formatTruncatedList(this.columns, 20)}`, column);
   }
 
@@ -304,7 +306,7 @@ export class Predictor<P> {
   #checkRow(row: object, checks: RowChecks): void {
     this.#checkOptions(dropRowIndex(checks));
     if (checks.strict === true && typeof row === 'object' && row !== null && !isNumberArray(row)) {
-      (this.#check ??= createRowCheck(this.fitted, checks))?.(row as Row, 'row');
+      createRowCheck(this.fitted, checks)?.(row as Row, 'row');
     }
   }
 
@@ -428,7 +430,7 @@ export class Predictor<P> {
     const values = findOffsets(X, this.fitted, options);
     if (!isOneRecord || values.offsets) return this.#withInput({ X, values }, { signal }, explain);
     // Loading a table would take longer than explaining its only row.
-    const row = (this.#encode ??= createEncoder(fitted.facts))(X[0]);
+    const row = Float64Array.from((this.#encode ??= createEncoder(fitted.facts))(X[0]));
     return withModelOnHost(
       { fitted, options: addSignal(this.options, signal) },
       (session, trained) =>

@@ -1,6 +1,7 @@
 // Computes the codes of one row in the caller's thread; program.ts does the same for many rows with a fixed H.
 //
 //   min_w ½ ‖x − Hᵀw‖² + l1 Σ |w| + l2/2 Σ w²      or with the Kullback-Leibler divergence Σ x log(x / y) − x + y, y = Hᵀw
+import { createSparseSummer } from '../../core/predict/sparse-row.ts';
 import type { Tensors } from '../../store/tensors.ts';
 import { multiplyRows } from '../row-products.ts';
 import { solverLimits, encodingLimits, type FactorizeOptions } from './layout.ts';
@@ -265,11 +266,19 @@ function createEncoder(
   coding: CodingOptions,
 ): (row: ArrayLike<number>) => number[] {
   const factors = createFactors(vectors, features);
+  const sumProducts = createSparseSummer(
+    factors.k,
+    features,
+    (t, j, x) => vectors[t * features + j]! * x * inputScale,
+  );
   return (row) => {
-    const x = new Float64Array(row).map((value) => value * inputScale);
-    if (coding.loss !== 'frobenius' || x.some(Number.isNaN))
-      return [...solveIteratively(factors, coding, x)];
-    const a = multiplyVectors(factors, x);
+    let a = coding.loss === 'frobenius' ? sumProducts(row) : undefined;
+    if (a === undefined || a.some(Number.isNaN)) {
+      const x = new Float64Array(row).map((value) => value * inputScale);
+      if (coding.loss !== 'frobenius' || x.some(Number.isNaN))
+        return [...solveIteratively(factors, coding, x)];
+      a = multiplyVectors(factors, x);
+    }
     if (coding.coder === 'omp') return [...runMatchingPursuit(factors, coding, a)];
     if (coding.coder === 'threshold')
       return Array.from(a, (product) => softThreshold(product, coding));

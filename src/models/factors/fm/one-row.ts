@@ -1,6 +1,7 @@
 // Scores one row by a factorization machine, in the caller's thread. It reads only the embeddings of the row's features.
 import { configError } from '../../../base/errors.ts';
 import type { Tensors } from '../../store/tensors.ts';
+import type { EncodedRow } from '../../core/predict/sparse-row.ts';
 import { countOutputs, listCentredColumns, type FmFacts } from './stored.ts';
 
 /** The nonzero values of a row, and their columns, counted from 0. */
@@ -14,10 +15,13 @@ export function isSparseRow(row: unknown): row is SparseRow {
 }
 
 /** Maps a row's columns to their values. @throws ERR_CONFIG for an invalid sparse row */
-function readEntries(row: ArrayLike<number> | SparseRow, features: number): Map<number, number> {
+function readEntries(row: EncodedRow | SparseRow, features: number): Map<number, number> {
   const entries = new Map<number, number>();
   if (!isSparseRow(row)) {
-    for (let j = 0; j < features; j++) if (row[j] !== 0) entries.set(j, row[j]!);
+    for (let i = 0, count = row.nonzeros?.length ?? features; i < count; i++) {
+      const j = row.nonzeros?.[i] ?? i;
+      if (row[j] !== 0) entries.set(j, row[j]!);
+    }
     return entries;
   }
   const { indices, values } = row;
