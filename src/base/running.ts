@@ -10,6 +10,10 @@ export const hasOwnProc = (): boolean =>
 export const readPidNamespace = (): string | null =>
   attempt(() => readlinkSync('/proc/self/ns/pid')) ?? null;
 
+/** The boot id of the kernel; null except on Linux. */
+export const readBootId = (): string | null =>
+  attempt(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim()) ?? null;
+
 /**
  * The fields of /proc/PID/stat from the third on; undefined unless `hasOwnProc`. The second field is the program's name in
  * parentheses. It may contain any character, so parsing starts after the last ")".

@@ -12,7 +12,6 @@ import {
   writeFile,
   type FileHandle,
 } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { requireLocalPath } from './address.ts';
@@ -23,6 +22,7 @@ import {
   restrictGroup,
   type Permissions,
 } from './permissions.ts';
+import { makeTempFolder } from '../temp-folders.ts';
 import { makeTempName } from './temp-name.ts';
 import type { Message } from '../message.ts';
 
@@ -160,14 +160,15 @@ async function openTempSibling(target: string, permissions?: Permissions): Promi
  */
 async function openStagedCopy(target: string, { size }: Stats): Promise<AtomicFile> {
   await (await open(target, 'r+')).close();
-  const path = makeTempName(join(tmpdir(), 'perpetuum-output'));
+  const folder = await makeTempFolder('output');
+  const path = join(folder, 'staged');
   const staged = await open(path, 'wx', 0o600);
-  const cancelCleanup = onEarlyExit(() => rmSync(path, { force: true }));
+  const cancelCleanup = onEarlyExit(() => rmSync(folder, { recursive: true, force: true }));
   const copyFrom = (start: number) =>
     writeFile(target, createReadStream(path, { start }), { flag: start > 0 ? 'a' : 'r+' });
   const discard = async () => {
     await staged.close();
-    await rm(path, { force: true });
+    await rm(folder, { recursive: true, force: true });
     cancelCleanup();
   };
   return {

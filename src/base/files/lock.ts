@@ -11,7 +11,7 @@ import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { attempt } from '../attempt.ts';
 import { limits } from '../limits.ts';
-import { isRunning, readPidNamespace, readProcStat } from '../running.ts';
+import { isRunning, readBootId, readPidNamespace, readProcStat } from '../running.ts';
 import { onEarlyExit } from './atomic-file.ts';
 
 /** `attempt` is undefined if the launch does not number its attempts. */
@@ -53,7 +53,7 @@ export const createLockHolder = (): LockHolder => ({
   started: readStartTime(process.pid),
   machine: hostname(),
   pidNamespace: readPidNamespace(),
-  boot: attempt(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim()) ?? null,
+  boot: readBootId(),
   ...(ownLaunch && { launch: ownLaunch }),
 });
 

@@ -5,7 +5,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { mkdir, open, rm, truncate } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { makeTempFolder } from '../../base/temp-folders.ts';
+import { makeTempFolder } from '#node/base/temp-folders';
 import { toTempFileError } from '#node/base/files/failure';
 
 const RM_OPTIONS = { recursive: true, force: true, maxRetries: 3 } as const;
@@ -47,7 +47,7 @@ export function createScratchFiles(parent?: string) {
   const atExit = () => created !== undefined && rmSync(created, RM_OPTIONS);
   const makeFolder = async (directory: string) => {
     await mkdir(directory, { recursive: true });
-    created = await makeTempFolder(join(resolve(directory), 'perpetuum-data-'));
+    created = await makeTempFolder('data', resolve(directory));
     process.once('exit', atExit);
     return created;
   };

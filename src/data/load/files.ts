@@ -15,6 +15,7 @@ import { describeDetection } from '../probe/head.ts';
 import type { ParseResult, ParsedBlock, TaskFailure } from '../tasks.ts';
 import type { Format, Probes } from '../probe/shapes.ts';
 import { isSharded, type Session } from './session.ts';
+import { removeStaleFolders } from '#node/base/stale-folders';
 import { sumBy } from '../../base/lists.ts';
 import { checkRowLimit, sumRowCounts } from '../../base/row-counts.ts';
 import { distinctLabels, gatherLabels } from './labels.ts';
@@ -78,6 +79,7 @@ export async function probeFiles(
   request: ProbeRequest,
 ): Promise<Probes> {
   if (paths.length === 0) throw new SystemError('ERR_CONFIG', 'no data file was given');
+  if (session.tables.size + session.given.size === 0) await removeStaleFolders();
   const inspections = await inspectInputs(session, paths, request);
   const [first, ...others] = inspections.map(({ probe }) => probe);
   assert(first !== undefined, 'every path has a probe');

@@ -2,7 +2,6 @@
 import { createHash, getFips } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text as readStream } from 'node:stream/consumers';
 import { SystemError } from '../../base/errors.ts';
@@ -16,7 +15,7 @@ import { listObjects, splitAddress } from './listing.ts';
 
 /** Runs `body` with a temporary folder, and removes it afterwards. */
 export async function withTempFolder<T>(body: (folder: string) => Promise<T>): Promise<T> {
-  const folder = await makeTempFolder(join(tmpdir(), 'perpetuum-remote-'));
+  const folder = await makeTempFolder('remote');
   try {
     return await body(folder);
   } finally {

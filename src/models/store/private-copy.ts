@@ -21,7 +21,7 @@ export async function withPrivateCopy<T>(
   try {
     const [{ size }, { type, bavail, bsize }] = await Promise.all([stat(path), statfs(tmpdir())]);
     if (type === tmpfsType || 2 * size > bavail * bsize) return undefined;
-    folder = await makeTempFolder(join(tmpdir(), 'perpetuum-model-'));
+    folder = await makeTempFolder('model');
     await copyFile(path, join(folder, weightsName), constants.COPYFILE_FICLONE);
     return open(folder);
   } catch {

@@ -2,10 +2,10 @@
 // during the run.
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { makeTempFolder } from '../../base/temp-folders.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Line } from './run.ts';
 
@@ -28,7 +28,7 @@ export async function runCommand(
   kills: readonly number[] | undefined,
   signal: AbortSignal,
 ): Promise<readonly Line[]> {
-  const folder = await mkdtemp(join(tmpdir(), 'perpetuum-report-'));
+  const folder = await makeTempFolder('report');
   const startMs = performance.now();
   const lines: Line[] = [];
   const waiting = [...(kills ?? [])];

@@ -36,7 +36,7 @@ export type SpillIo = {
 export async function openSpill(directory: string, rank: number): Promise<SpillFile> {
   try {
     await makeFolder(resolve(directory));
-    const path = join(await makeTempFolder(join(directory, 'perpetuum-')), `rows-${rank}`);
+    const path = join(await makeTempFolder('spill', directory), `rows-${rank}`);
     const descriptor = openSync(path, 'wx+', 0o600);
     await removeFolder({ path }).catch(() => undefined);
     return { path, descriptor, end: new SharedArrayBuffer(8) };

@@ -9,6 +9,7 @@ import { limits } from '../../../base/limits.ts';
 import { listRevectorizerFlags } from '../../../base/revectorizer.ts';
 import type { FromHost } from '../channel.ts';
 import { hostFlags } from '../fork-host.ts';
+import { keepFolderFresh } from '../../../base/stale-folders.ts';
 import { TempFolders } from '../temp-folders.ts';
 import { encodeFrame, FrameReader } from './frames.ts';
 import type { FromAgent, AgentBoot, ToAgent } from './protocol.ts';
@@ -66,6 +67,7 @@ function startHost(
 
 export function serveAgent(environment: AgentEnvironment): void {
   const { folder, rest, input, output, exit, catchTermination } = environment;
+  keepFolderFresh(folder);
   const frames = new FrameReader();
   let host: ChildProcess | undefined;
   let ended = false;

@@ -36,7 +36,8 @@ const program = [
   'process.stdout.on("error",quit);',
   `const silence=setTimeout(quit,${limits.hostSilenceMs});`,
   'const boot=(all,end)=>{clearTimeout(silence);',
-  'folder=fs.mkdtempSync(path.join(os.tmpdir(),"perpetuum-host-"));',
+  // With the owner 0-0, the folder counts as stale once the agent stops touching it (src/base/stale-folders.ts).
+  'folder=fs.mkdtempSync(path.join(os.tmpdir(),"perpetuum-host-0-0-"));',
   'if(end>4){const packed=all.subarray(4,end),temp=path.join(folder,"code.br");code=unpack(packed);',
   'try{fs.writeFileSync(temp,packed,{mode:384});fs.renameSync(temp,locate())}catch(error){}}',
   'const list=4+code.readUInt32LE(0);let at=list;',
