@@ -20,11 +20,13 @@ import {
 } from '../engine/dataset/schema.ts';
 import type { Format, Probe } from './probe/shapes.ts';
 import {
+  listRowColumnNames,
   listScalarColumns,
   type SamplesOptions,
   type LoadedSamples,
 } from './load/sample-options.ts';
 import type { IdxArrays } from './columns/source.ts';
+import type { KeySelection } from './cells/sparse-keys.ts';
 import { sumBy } from '../base/lists.ts';
 import { clearWeightColumn } from '../engine/dataset/rows/columns.ts';
 import { warnOfNoEffect } from './convert/detect-format.ts';
@@ -52,6 +54,19 @@ function listExpectedNames({ features, leftOut, label, targets = [] }: Schema): 
   }));
   const all = [...sourceColumns, ...leftOut, ...targets, ...(label === null ? [] : [label])];
   return all.map(({ name, heading = name }) => heading).filter((heading) => heading !== '');
+}
+
+/** The keys of JSON records that a load uses. */
+function selectKeys(options: SamplesOptions): KeySelection {
+  const { like, extend, table = {}, several } = options;
+  const list = (names: unknown) => [names ?? []].flat().map(String);
+  const known = like?.schema?.named === true ? listExpectedNames(like.schema) : [];
+  const roles = [listScalarColumns(options), listRowColumnNames(options), table.numeric, several];
+  return {
+    used: [known, table.columns, ...roles].flatMap(list),
+    dropped: list(table.drop),
+    isExclusive: (known.length > 0 && extend !== true) || list(table.columns).length > 0,
+  };
 }
 
 /** Valid column counts of a later file: as in the training data, without the label, or without unused columns. */
@@ -314,7 +329,7 @@ export function loadSamples(
     (schema && [...schema.features, ...(schema.targets ?? []), schema.label])?.some(
       (column) => getDecimalSeparator(column, schema) === ',',
     );
-  return withSession(host, { ...options, hasDecimalCommas }, (session) =>
+  return withSession(host, { ...options, hasDecimalCommas, keys: selectKeys(options) }, (session) =>
     loadSamplesInSession(session, paths, options),
   );
 }

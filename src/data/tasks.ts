@@ -33,6 +33,7 @@ import type { HostFile } from '../base/world.ts';
 import type { ParseRules } from './parse/rules.ts';
 import type { CsvShape, FileFormatOptions, Probe, MtxShape } from './probe/shapes.ts';
 import type { ErrorCode } from '../base/errors.ts';
+import type { KeySelection } from './cells/sparse-keys.ts';
 import type { Message } from '../base/message.ts';
 import type {
   ImageShape,
@@ -259,6 +260,8 @@ export type OpenOptions = {
   readonly tidy?: boolean | undefined;
   /** Some columns are read with decimal commas, so a converted number must not look like 1.234. */
   readonly hasDecimalCommas?: boolean | undefined;
+  /** For JSON: the keys that the job uses. */
+  readonly keys?: KeySelection | undefined;
 };
 
 /** Unwraps a file into another one that parsers can read. */

@@ -343,7 +343,7 @@ export async function withSession<R>(
   load: (session: Session) => Promise<R>,
 ): Promise<R> {
   const { arena, pool, world = singleHostWorld(1) } = host;
-  const { signal, encoding, sheet } = options;
+  const { signal, encoding, sheet, tidy, hasDecimalCommas, keys } = options;
   const { partitions = defaultPartitionCount(world), whole = false } = options;
   const { given = new Map<string, SharedArrayBuffer>(), tables = new Map<string, ColumnTable>() } =
     options;
@@ -369,7 +369,7 @@ export async function withSession<R>(
       ...createTaskRunner({ pool, files, control: controls.control, spill }, signal),
       comm,
       spill,
-      opening: { encoding, sheet, tidy: options.tidy, hasDecimalCommas: options.hasDecimalCommas },
+      opening: { encoding, sheet, tidy, hasDecimalCommas, keys },
       profiles: options.profiles,
       observer: options.observer,
       tableStart: options.tableStart,

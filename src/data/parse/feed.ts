@@ -57,7 +57,7 @@ export function countFittingRows(
   const fixed = SPARE_BYTES + fields * 4 * COLUMN_BYTES + wordBytes * pass.wordFactor;
   const rows = Math.floor((thread.end - thread.textEnd - fixed) / rowBytes) - 1;
   if (rows > 0) return rows;
-  const rule = `a table of ${fields} columns is too wide, unless all its cells are plain numbers`;
+  const rule = `a table of ${fields} columns is too wide: the limit is about 100,000, unless all its cells are plain numbers`;
   throw new SystemError('ERR_LIMIT', `${rule}; impute its missing values, or store it as libsvm`);
 }
 

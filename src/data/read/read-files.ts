@@ -69,7 +69,9 @@ export function readTableFiles(
   host: LoadHost,
 ): Promise<TableContents> {
   const { format, delimiter, header } = options;
-  return withSession(host, { ...options, savesValues: true }, async (session) => {
+  const used = [options.columns ?? [], options.stringColumns ?? []].flat().map(String);
+  const keys = { used, dropped: [], isExclusive: options.columns !== undefined };
+  return withSession(host, { ...options, keys, savesValues: true }, async (session) => {
     const arrays = await chooseIdxArrays(session, paths, { format });
     const request = {
       purpose: 'samples',

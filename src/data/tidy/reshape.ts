@@ -3,6 +3,7 @@
 //     transposed   gene,S0,S1 · GENE0,4.3,1.2      columns become rows
 //     quoted       "age,city" · "34,Rome"          each quoted line is split into cells
 import { SystemError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
 import { isMissing } from '../missing.ts';
 import { isNumber, isText, splitCells, type CellRows } from '../probe/cells.ts';
@@ -29,9 +30,6 @@ function findClassRow(all: CellRows): number {
   return areSamples ? classRow : -1;
 }
 
-/** Maximum number of characters in a transposed table, which must be held in memory. */
-const MAX_TRANSPOSED_CHARS = 2 ** 28;
-
 /** Detects a transposed table, one sample per column: from a row of classes, or rows named like the model's columns. */
 export function detectTransposedLayout(
   { lines, names }: Dialect,
@@ -56,8 +54,8 @@ export function detectTransposedLayout(
     take(cells) {
       buffered.push(cells);
       characters += sumBy(cells, (cell) => cell.length + 1);
-      if (characters <= MAX_TRANSPOSED_CHARS) return;
-      const rule = `${path}: its columns are the samples, and it is too large to transpose`;
+      if (characters <= limits.transposedCharactersMax) return;
+      const rule = `${path}: its columns are the samples, and at most ${limits.transposedCharactersMax} characters can be transposed`;
       throw new SystemError('ERR_LIMIT', `${rule}; write one row per sample`);
     },
     end(write) {

@@ -106,7 +106,7 @@ function warnOfUnprovenTotal({ head, closing }: Body, dropped: readonly Row[]): 
   if (row === undefined) return [];
   const reason =
     head.bytes > limits.totalsBytesMax
-      ? 'the file is too large to check its totals'
+      ? `totals are checked only in files of up to ${limits.totalsBytesMax} bytes`
       : 'it is not evidently the sum of the rows above';
   return [
     msg`${quoteLine(row.line.text)} is read as a row, because ${reason}; delete it if it is a total, or silence this with --no-tidy`,

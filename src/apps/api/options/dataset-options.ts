@@ -1,12 +1,13 @@
 // The options of the functions that draw random data sets.
 import { configError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { rejectUnknownOptions, toKeyTree } from './resolve-options.ts';
 
 /** Most numbers of a data set. They are lists on the JavaScript heap. */
-const maxCells = 2 ** 28;
+const maxCells = limits.generatedCellsMax;
 
 /** Fills in the defaults. Options named `n…` are counts. @throws ERR_CONFIG */
 export function resolveDatasetOptions<

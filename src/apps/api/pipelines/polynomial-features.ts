@@ -1,6 +1,7 @@
 // PolynomialFeatures: the products of a row's numbers, in scikit-learn's order. It works in float64 on the calling thread.
 // oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
 import { configError, SystemError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
 import { upTo } from '../../../base/lists.ts';
 import type { UnsupervisedEstimator } from '../estimators/estimator-types.ts';
 import { resolveMetadata } from '../estimators/fit-roles.ts';
@@ -53,7 +54,7 @@ export type PolynomialState = {
 
 const name = 'PolynomialFeatures';
 /** Most products of a row, and of one call. They are lists on the JavaScript heap. */
-const [maxTerms, maxCells] = [2 ** 20, 2 ** 28];
+const { polynomialTermsMax: maxTerms, generatedCellsMax: maxCells } = limits;
 
 /** The columns whose product each output is. @throws ERR_CONFIG, ERR_LIMIT */
 export function listTerms({ params, width }: PolynomialState): readonly (readonly number[])[] {

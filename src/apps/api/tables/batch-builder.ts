@@ -20,6 +20,7 @@ import {
   isRecord,
   type List,
 } from '../../../data/cells/values.ts';
+import { checkSparsity } from '../../../data/cells/sparse-keys.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
 import type { Column, ColumnBatch } from '../../../data/load-samples.ts';
 import { ColumnBuilder, type BatchUsage } from './column-builder.ts';
@@ -68,6 +69,8 @@ export class BatchBuilder {
   readonly columns = new Map<string, ColumnBuilder | undefined>();
   readonly labels: ReadonlyMap<string, Set<Cell>>;
   readonly #usage: BatchUsage = { columns: 0, characters: 0 };
+  /** The columns that are read, and the values of all row objects. */
+  readonly #size = { columns: 0, values: 0 };
   readonly #top = createMembers('');
   /** The nested objects that enclose the current value. */
   readonly #parents: unknown[] = [];
@@ -125,6 +128,7 @@ export class BatchBuilder {
   }
 
   #openColumn(field: Field): ColumnBuilder {
+    this.#size.columns += 1;
     field.column =
       this.columns.get(field.name) ?? this.createColumn(field.name, this.labels.get(field.name));
     this.columns.set(field.name, field.column);
@@ -175,6 +179,7 @@ export class BatchBuilder {
   #putVector(field: Field, items: List): void {
     if (this.#rules.detectsTags) this.#putTags(field, items);
     const members = field.members!;
+    this.#size.values += items.length;
     for (let i = 0; i < items.length; i++) {
       const item =
         members.order[i]?.key === `${i}`
@@ -215,6 +220,13 @@ export class BatchBuilder {
       }
       this.putValue(field, value);
     }
+    this.#size.values += position;
+  }
+
+  /** For a table of row objects. @throws ERR_LIMIT if their keys are data */
+  checkKeys(): void {
+    const size = { ...this.#size, rows: this.firstRow + this.rows };
+    if (this.#rules.takesAllKeys) checkSparsity('rows', size, this.columns.keys());
   }
 
   /** Asks an instance for the columns of a model. False if it lacks one under that exact name. */

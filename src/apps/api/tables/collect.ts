@@ -163,7 +163,9 @@ class Collector {
     this.#options.check?.(row as never, `rows[${this.rows}]`);
     this.builder.putRow(row);
     const cells = this.#endRow(0);
-    return cells < limits.batchCells ? this.#paceTo(cells) : this.flush();
+    if (cells < limits.batchCells) return this.#paceTo(cells);
+    this.builder.checkKeys();
+    return this.flush();
   };
 
   readonly addChunk = (chunk: ColumnChunk): Pending => {

@@ -104,6 +104,8 @@ export type FieldRules = {
   readonly findDateRule: (name: string) => DateRule;
   /** True if lists of integers may turn out to be tags. */
   readonly detectsTags?: boolean;
+  /** True if any key of the rows may become a column. */
+  readonly takesAllKeys?: boolean;
   /** Whether the field has a column for each number of a vector; undefined if its values decide. */
   readonly isVector: (name: string) => boolean | undefined;
   /** True if the model parses the field's texts by another convention. */
@@ -175,6 +177,7 @@ export function createFieldRules(
     isVector: (name) =>
       targets.includes(name) || scalars.includes(foldName(name)) ? false : undefined,
     refusesLists: () => false,
+    takesAllKeys: !table.columns?.length,
     detectsTags: !hasItemColumn([JSON.stringify([targets, table, group, rowColumns])]),
   };
 }

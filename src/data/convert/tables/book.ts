@@ -21,7 +21,9 @@ async function* readTags(archive: Archive, name: string | undefined): AsyncGener
     for await (const chunk of archive.read(name)) {
       bytes += chunk.length;
       if (bytes > limits.workbookTextBytes)
-        throw new RangeError('its shared strings are too large');
+        throw new RangeError(
+          `its shared strings can have at most ${limits.workbookTextBytes} bytes`,
+        );
       yield chunk;
     }
   };

@@ -3,6 +3,13 @@
 //
 //   {age, churned}, {age, income, churned}    →    age, income, churned
 import { SystemError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
+import {
+  createKeyTest,
+  hasManyKeys,
+  type KeySelection,
+  type TableSize,
+} from '../../cells/sparse-keys.ts';
 import type { Cell } from './cells.ts';
 
 /** Passes the cells of a record to `put`, in their order. */
@@ -20,8 +27,6 @@ type Column = {
   previous: Column | undefined;
 };
 
-/** Maximum number of distinct columns. With more, the keys are probably data, as in a dictionary. */
-export const COLUMNS_MAX = 100_000;
 /** The last column is ambiguous if another column ends at least this fraction as many records. */
 const AMBIGUITY_RATIO = 0.1;
 
@@ -34,6 +39,9 @@ export type FieldNames = {
 export type MergedColumns = FieldNames & {
   /** Set if the last column is ambiguous: the other candidate. */
   readonly rival?: string;
+  readonly size: TableSize;
+  /** Keys that the job does not use, and that have no column. */
+  readonly omitted: ReadonlySet<string>;
   /** Returns the cells of a record in column order. */
   row(visit: RecordVisitor): Cell[];
 };
@@ -50,7 +58,7 @@ function dropEmptyParents(all: readonly Column[]): readonly Column[] {
   return all.filter(({ name, hasValues }) => hasValues || !nested.has(name));
 }
 
-function arrange(all: readonly Column[]): MergedColumns {
+function arrange(all: readonly Column[]): Omit<MergedColumns, 'size' | 'omitted'> {
   const columns = dropEmptyParents(all);
   const candidates = columns.filter(
     ({ recordCount, endCount }) => recordCount - endCount < AMBIGUITY_RATIO * recordCount,
@@ -77,18 +85,18 @@ function arrange(all: readonly Column[]): MergedColumns {
   };
 }
 
-export function createColumnMerger(path: string) {
-  const known = new Map<string, Column>();
-  const createColumn = (name: string): Column => {
-    const none = {
-      hasValues: false,
-      recordCount: 0,
-      endCount: 0,
-      next: undefined,
-      previous: undefined,
-    };
-    return { name, ...none };
-  };
+const createColumn = (name: string): Column => ({
+  name,
+  hasValues: false,
+  recordCount: 0,
+  endCount: 0,
+  next: undefined,
+  previous: undefined,
+});
+
+export function createColumnMerger(path: string, keys?: KeySelection) {
+  const [known, omitted] = [new Map<string, Column>(), new Set<string>()];
+  const [size, needsColumn] = [{ rows: 0, columns: 0, values: 0 }, keys && createKeyTest(keys)];
   const [first, end] = [createColumn(''), createColumn('')];
   [first.next, end.previous] = [end, first];
   /** Links each new column of a record into the list, before its successor in the record. */
@@ -104,13 +112,19 @@ export function createColumnMerger(path: string) {
     }
   };
   return {
-    /** Adds the columns of a record. @throws ERR_DATA for more than `COLUMNS_MAX` columns */
+    /** Adds the columns of a record. @throws ERR_DATA for more than `limits.keysMax` columns */
     add(visit: RecordVisitor): void {
       const record: Column[] = [];
       const before = known.size;
+      size.rows += 1;
       visit((name, cell) => {
+        size.values += 1;
         const column = known.get(name) ?? createColumn(name);
-        if (column.recordCount === 0) known.set(name, column);
+        if (column.recordCount === 0) {
+          if (needsColumn?.(name) === false && hasManyKeys(size))
+            return void (omitted.size < limits.keysMax && omitted.add(name));
+          size.columns = known.set(name, column).size;
+        }
         column.hasValues ||= cell !== null && cell !== undefined;
         column.recordCount += 1;
         record.push(column);
@@ -118,8 +132,8 @@ export function createColumnMerger(path: string) {
       const last = record.at(-1);
       if (last !== undefined) last.endCount += 1;
       if (known.size > before) link(record);
-      if (known.size <= COLUMNS_MAX) return;
-      const rule = `records can have at most ${COLUMNS_MAX} distinct keys, one per column`;
+      if (known.size <= limits.keysMax) return;
+      const rule = `records can have at most ${limits.keysMax} distinct keys, one per column`;
       const next = 'write each key and its value as a separate record';
       throw new SystemError('ERR_DATA', `${path}: ${rule}; ${next}`);
     },
@@ -127,7 +141,7 @@ export function createColumnMerger(path: string) {
     end(): MergedColumns {
       const all: Column[] = [];
       for (let column = first.next!; column !== end; column = column.next!) all.push(column);
-      return arrange(all);
+      return { ...arrange(all), size, omitted };
     },
   };
 }

@@ -69,6 +69,7 @@ export async function convertJson(task: OpenTask): Promise<ConversionResult> {
       path: task.path,
       readChunks: () => readTextChunks(task),
       ...chooseFlatteningRules(task),
+      keys: task.keys,
       ...((task.valuesFile ?? task.textFile) && { mark: markLiteral }),
     };
     const { names, emptyColumns, recordLines, notes, rows } = await readRecords(json);

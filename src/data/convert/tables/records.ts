@@ -1,11 +1,13 @@
 // Reads JSON records as the rows of a table. The records are concatenated, as in JSON lines, or in an array. A record
 // is an object keyed by column, or an array of cells. Uses no Node APIs, because web pages run it too.
 import { SystemError } from '../../../base/errors.ts';
+import { formatBytes } from '../../../base/format.ts';
 import { limits } from '../../../base/limits.ts';
 import { quoteExcerpt, positionedError } from '../../parse/codes.ts';
 import type { Cell } from './cells.ts';
-import { COLUMNS_MAX, type RecordVisitor } from './columns.ts';
+import type { RecordVisitor } from './columns.ts';
 import { decodeExtendedJson } from '../../cells/extended-json.ts';
+import { checkSparsity } from '../../cells/sparse-keys.ts';
 import { findNestedRows, isKnownRecord, type NestedRecords } from './json-object.ts';
 import {
   formatMarkedJson,
@@ -58,6 +60,8 @@ const countLineFeeds = (text: string) => (text.includes('\n') ? text.split('\n')
 /** Splits chunked text into records. */
 function createRecordSplitter(path: string) {
   let rest = '';
+  /** The length of `rest` when it was last searched. */
+  let searched = 0;
   let line = 1;
   /** `listed`: the records are in a top-level array. `open`: we are inside that array. */
   let listed: boolean | undefined;
@@ -68,8 +72,10 @@ function createRecordSplitter(path: string) {
     line += countLineFeeds(gap);
   };
   return {
-    *push(chunk: string): Generator<RecordText> {
-      let text = rest + chunk;
+    *push(chunk: string, isLast = false): Generator<RecordText> {
+      let text = (rest += chunk);
+      // A search starts at the record's beginning. Waiting until the text has doubled keeps the time linear.
+      if (!isLast && text.length < Math.min(2 * searched, limits.jsonRecordBytes)) return;
       if (listed === undefined) {
         const above = JSON_COMMENTS.exec(text)?.[0] ?? '';
         line += countLineFeeds(above);
@@ -110,7 +116,8 @@ function createRecordSplitter(path: string) {
         from = at + 1;
       }
       rest = text.slice(from);
-      if (rest.length > limits.lineBytesMax) throw notRowsError(path);
+      searched = rest.length;
+      if (searched > limits.jsonRecordBytes) throw longRecordError(path, line);
     },
     end(): void {
       skipGap(rest);
@@ -126,14 +133,20 @@ function createRecordSplitter(path: string) {
   };
 }
 
-/** The error for a single object that is too long to search, or that has several lists of records. */
-function notRowsError(path: string): SystemError {
+function suggestRows(path: string): string {
   const python = `in Python pandas.read_json(${JSON.stringify(path)}).to_csv("data.csv", index=False)`;
-  const remedy = `write its rows: ${python}, or jq -c ".NAME[]" FILE > data.jsonl`;
-  return new SystemError(
-    'ERR_DATA',
-    `${path}: this is one JSON object, not a list of rows; ${remedy}`,
-  );
+  return `write its rows: ${python}, or jq -c ".NAME[]" FILE > data.jsonl`;
+}
+
+function longRecordError(path: string, line: number): SystemError {
+  const rule = `a JSON object can have at most ${formatBytes(limits.jsonRecordBytes)}, and this one has more`;
+  return new SystemError('ERR_LIMIT', `${path}:${line}: ${rule}; ${suggestRows(path)}`);
+}
+
+/** The error for a single object that has several lists of records. */
+function notRowsError(path: string): SystemError {
+  const rule = 'this is one JSON object, not a list of rows';
+  return new SystemError('ERR_DATA', `${path}: ${rule}; ${suggestRows(path)}`);
 }
 
 function parse(
@@ -152,6 +165,7 @@ function parse(
 async function* readRecordTexts({ path, readChunks }: JsonSource): AsyncGenerator<RecordText> {
   const splitter = createRecordSplitter(path);
   for await (const chunk of readChunks()) yield* splitter.push(chunk);
+  yield* splitter.push('', true);
   splitter.end();
 }
 
@@ -191,7 +205,7 @@ async function findNestedRecords(json: JsonSource): Promise<NestedRecords | unde
 
 /** Adds the names of the empty lists and objects in a value. */
 function addHollowNames(names: Set<string>, value: unknown, name = ''): void {
-  if (typeof value !== 'object' || value === null || names.size >= COLUMNS_MAX) return;
+  if (typeof value !== 'object' || value === null || names.size >= limits.keysMax) return;
   const members = Object.entries(value);
   if (members.length === 0 && name !== '') names.add(stripKeyMarks(name));
   for (const [key, member] of Array.isArray(value) ? [] : members)
@@ -233,6 +247,7 @@ export async function readRecords(json: JsonSource) {
   });
   if (count === 0 && !nested)
     throw new SystemError('ERR_DATA', `${path}:1:1: the file has no records`);
+  if (json.keys?.isExclusive !== true) checkSparsity(path, columns.size, columns.names);
   const named = nested ? lists < count : lists === 0;
   const from = stripKeyMarks(nested?.at ?? '');
   const sourceNotes =
@@ -248,6 +263,7 @@ export async function readRecords(json: JsonSource) {
       readonly save: (text: string) => void;
       readonly hollowNames: Set<string>;
     }) {
+      for (const name of columns.omitted) saving?.hollowNames.add(stripKeyMarks(name));
       for await (const [record, fill, , text] of records(rules, false)) {
         if (saving) {
           const line = text?.replace(/[\r\n]\s*/g, '') ?? formatMarkedJson(record);

@@ -6,10 +6,12 @@ import { createColumnMerger, type MergedColumns, type RecordVisitor } from './co
 import type { LoadNote, OpenTask } from '../../tasks.ts';
 import type { Fields } from '../../cells/extended-json.ts';
 import { nameTagColumn, selectListCells, TagDetector } from '../../cells/integer-tags.ts';
+import type { KeySelection } from '../../cells/sparse-keys.ts';
 import { classifyNested, formatList, formatListCell } from '../../cells/values.ts';
 import { msg } from '../../../base/message.ts';
 
 export type FlatteningRules = {
+  readonly keys?: KeySelection | undefined;
   /** Joins the items of a list of strings; by default they are tags (cells/lists.ts). */
   readonly between?: string | undefined;
   /** Reads the wrappers of Extended JSON and Spark's vectors as nested objects, as the model was trained. */
@@ -89,7 +91,7 @@ export async function mergeColumns(
     detectors.get(name)!.add(list);
     return false;
   };
-  const merger = createColumnMerger(path);
+  const merger = createColumnMerger(path, rules.keys);
   await scan({ ...rules, isListCell: observe }, (record) => merger.add(record));
   const tags = [...detectors]
     .filter(([, { hasTags }]) => hasTags)

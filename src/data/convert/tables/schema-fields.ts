@@ -7,11 +7,12 @@
 //   other list                  a               the schema
 //   map, JSON, variant          a.key, …        the values
 import { SystemError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
 import { upTo } from '../../../base/lists.ts';
 import { TagDetector } from '../../cells/integer-tags.ts';
 import { isSparkVector, TAG_SEPARATOR } from '../../cells/lists.ts';
 import type { SimpleColumn } from '../../columns/transform.ts';
-import { COLUMNS_MAX, type FieldNames } from './columns.ts';
+import type { FieldNames } from './columns.ts';
 import { flattenRecords, nameRecordColumns, type NestedField } from './nested-columns.ts';
 import { mayHoldClass } from './rows.ts';
 
@@ -79,7 +80,7 @@ function createRecordField<B, S>(
 }
 
 function longListError(path: string, name: string, width: number): SystemError {
-  const rule = `a list can have at most ${COLUMNS_MAX} numbers, one per column`;
+  const rule = `a list can have at most ${limits.keysMax} numbers, one per column`;
   const actual = `"${name}" has ${width}; shorten it, or write the file without it`;
   return new SystemError('ERR_DATA', `${path}: ${rule}; ${actual}`);
 }
@@ -100,7 +101,7 @@ function createVectorField<B, S>(ctx: Context, node: FieldNode<B, S>): SchemaFie
         mayBeTags &&= vectors.detectTags(detector);
       }
       if (width === 0 || detector.hasTags) return nameColumn(name, width === 0);
-      if (width > COLUMNS_MAX) throw longListError(ctx.path, name, width);
+      if (width > limits.keysMax) throw longListError(ctx.path, name, width);
       return { names: upTo(width).map((i) => `${name}.${i}`), emptyColumns: [] };
     },
     read(batch, names, used) {

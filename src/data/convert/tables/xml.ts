@@ -48,7 +48,7 @@ export async function* tokenizeXml(
     parser.write(decoder.decode(chunk, { stream: true }));
     unfinished = tags.length > 1 ? 0 : unfinished + chunk.length;
     if (unfinished > limits.lineBytesMax)
-      throw new RangeError('it contains a string that is too long');
+      throw new RangeError(`a string can have at most ${limits.lineBytesMax} bytes`);
     // The text of the last tag may continue.
     yield tags.splice(0, tags.length - 1);
   }
