@@ -52,6 +52,23 @@ export function limitThreadsByMemory(threads: number, memory = Infinity): number
 export const countWorthwhileWorkers = (workNs: number): number =>
   Math.max(limits.earlyWorkers, Math.floor(Math.sqrt(workNs / limits.workerSpawnNs)));
 
+/** The time of a typical training for each entry of its data, and the bytes of an entry in a file. */
+const [trainingEntryNs, entryFileBytes] = [120, 8];
+
+/** The workers to start while data of this many entries is loaded. A run that starts its own has to wait for them. */
+export const countEarlyWorkers = (entries: number): number =>
+  countWorthwhileWorkers(Number.isFinite(entries) ? entries * trainingEntryNs : 0);
+
+export const estimateFileEntries = (files: readonly string[]): number =>
+  estimateInputBytes(files) / entryFileBytes;
+
+/** The time from the spawn of a thread until it can work. */
+const threadStartNs = 60_000_000;
+
+/** True if a run of `runNs` on one thread ends sooner if it waits for `wanted` workers, than on those that are `ready`. */
+export const isWorthWaiting = (runNs: number, ready: number, wanted: number): boolean =>
+  runNs / ready - runNs / wanted > threadStartNs;
+
 /** The largest number of threads, at most `threads`, that `fits`; 0 if none does. */
 export function countFittingThreads(threads: number, fits: (threads: number) => boolean): number {
   let count = threads;

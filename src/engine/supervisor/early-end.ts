@@ -75,8 +75,13 @@ export class EarlyEndTracker {
     this.#hasModel = true;
   }
 
-  get isRequested(): boolean {
-    return this.#requested !== undefined;
+  get requested(): EarlyEnd | undefined {
+    return this.#requested;
+  }
+
+  /** Takes over the outcome of a fork's runs. */
+  adopt(fork: EarlyEndTracker): void {
+    this.#by ??= fork.#by;
   }
 
   /** The request that has ended a run early, if any. */

@@ -8,7 +8,14 @@ import type { EarlyEnd } from '../../base/signals.ts';
 import { countWorthwhileWorkers } from '../../base/threads.ts';
 import { singleHostWorld, type World } from '../../base/world.ts';
 import type { JoinOptions, JoinCallbacks } from '../mailbox/actor.ts';
-import { createMemory, openArena, takePeakBytes, type Arena } from '../memory/arena.ts';
+import {
+  copyArenaRange,
+  createMemory,
+  openArena,
+  takePeakBytes,
+  viewArenaRange,
+  type Arena,
+} from '../memory/arena.ts';
 import { compileKernels, instantiateKernels, type KernelVariant } from '../memory/kernels.ts';
 import { planLayout } from '../memory/layout.ts';
 import { resetRings } from '../memory/ring.ts';
@@ -59,6 +66,8 @@ export type { RunHooks } from './supervise.ts';
 
 export type HostOptions = {
   readonly threads: number;
+  /** The most threads that `resume` may give it later. It decides the addresses of the data. Default: `threads`. */
+  readonly capacity?: number;
   readonly loaders: number;
   readonly variant: KernelVariant;
   readonly pushTimeoutMs?: number;
@@ -112,6 +121,7 @@ export type JobHost = Pick<
       | 'workAmong'
       | 'takeIdleTime'
       | 'announceWork'
+      | 'countReadyWorkers'
     >
   >;
 
@@ -122,14 +132,16 @@ export class Host {
   readonly variant: KernelVariant;
   /** This host can write and read state files while a run waits. */
   readonly files = true;
-  readonly threads: number;
+  readonly capacity: number;
   /** Number of threads that may read files into the host's memory at once. */
   readonly loaders: number;
   readonly meters: Meters | undefined;
-  readonly #control: Control;
+  #threads: number;
+  #control: Control;
   readonly #options: HostOptions;
   readonly #recordings: RunRecording[] = [];
   #workers: ActorHandle<WorkerSummary, WorkerActor>[] = [];
+  readonly #starting = new WeakSet<object>();
   /** The most workers that were used at once since `takeUsedBytes`. */
   #usedWorkers = 0;
   /** Estimated time on one thread of all runs so far. */
@@ -148,20 +160,24 @@ export class Host {
   #isClosed = false;
   /** Why this host's run failed. It is reported to the other hosts. */
   #fault: Fault | undefined;
-  readonly #earlyEnd: EarlyEndTracker;
+  #earlyEnd: EarlyEndTracker;
+  /** The open forks. They share this host's requests to end early. */
+  readonly #forks = new Set<Host>();
+  #onClose: (() => void) | undefined;
   /** Present if the host is watched. */
   #reporter: Reporter | undefined;
   /** Kernels of the last program. */
   #userModule: WebAssembly.Module | undefined;
 
   constructor(options: HostOptions) {
-    const { threads, loaders, variant } = options;
-    assert(threads >= 1 && threads <= limits.workersMax, 'the number of threads was checked');
-    const layout = planLayout(threads + 2, limits.memoryBytes, options.unusedBytes);
+    const { threads, capacity = threads, loaders, variant } = options;
+    assert(threads >= 1 && capacity <= limits.workersMax, 'the number of threads was checked');
+    const layout = planLayout(capacity + 2, limits.memoryBytes, options.unusedBytes);
     const memory = createMemory(layout.bytes);
     this.arena = openArena(memory, layout, true);
     this.variant = variant;
-    this.threads = threads;
+    this.#threads = threads;
+    this.capacity = capacity;
     this.loaders = loaders;
     this.#world = singleHostWorld(threads);
     this.module = compileKernels(variant);
@@ -170,6 +186,32 @@ export class Host {
     this.#control = openControl(this.arena, threads);
     this.#earlyEnd = new EarlyEndTracker(this.#control);
     this.#options = options;
+  }
+
+  get threads(): number {
+    return this.#threads;
+  }
+
+  /** The workers that have a thread. They may be more than `threads`, after a `resume` with fewer. */
+  get startedWorkers(): number {
+    return this.#workers.length;
+  }
+
+  /** See `JobHost`. The runs of a fork would be missing from a profile or a recording. */
+  get fork(): ((threads: number) => Host) | undefined {
+    if (this.meters !== undefined || this.#options.recording === true) return undefined;
+    return (threads) => {
+      const fork = new Host({ ...this.#options, threads, capacity: this.capacity });
+      copyArenaRange(viewArenaRange(this.arena, this.arena.layout.arenaAt), fork.arena);
+      const { requested } = this.#earlyEnd;
+      if (requested !== undefined) fork.endEarly(requested);
+      this.#forks.add(fork);
+      fork.#onClose = () => {
+        this.#forks.delete(fork);
+        this.#earlyEnd.adopt(fork.#earlyEnd);
+      };
+      return fork;
+    };
   }
 
   /** Spawns the first workers early, so that their start overlaps with slow work such as reading. */
@@ -182,9 +224,19 @@ export class Host {
     if (this.#isClosed) throw new SystemError('ERR_ABORTED', 'the host was closed');
     const length = Math.min(count, this.threads);
     this.#usedWorkers = Math.max(this.#usedWorkers, length);
-    while (this.#workers.length < length)
-      this.#workers.push(this.#spawn('worker', this.#workers.length));
+    while (this.#workers.length < length) {
+      const worker = this.#spawn<WorkerSummary, WorkerActor>('worker', this.#workers.length);
+      this.#workers.push(worker);
+      this.#starting.add(worker);
+      void worker.call((actor) => actor.ready()).then(() => this.#starting.delete(worker));
+    }
     return this.#workers.slice(0, length);
+  }
+
+  /** The workers that a run can have without waiting for a thread to start. The early ones always count. */
+  countReadyWorkers(): number {
+    const first = this.#workers.findIndex((worker) => this.#starting.has(worker));
+    return Math.max(limits.earlyWorkers, first < 0 ? this.#workers.length : first);
   }
 
   /**
@@ -410,6 +462,7 @@ export class Host {
    */
   endEarly(by: EarlyEnd): string | undefined {
     this.#control.askHold(false);
+    for (const fork of this.#forks) fork.endEarly(by);
     return this.#earlyEnd.request(by);
   }
 
@@ -435,12 +488,12 @@ export class Host {
 
   /** The source of the request that ended a run early, if there was one. */
   get endedBy(): EarlyEnd | undefined {
-    return this.#earlyEnd.reason;
+    return this.#earlyEnd.reason ?? [...this.#forks].find((fork) => fork.endedBy)?.endedBy;
   }
 
   /** True once an early end was requested here, or has happened. */
   get isEnding(): boolean {
-    return this.#earlyEnd.isRequested || this.endedBy !== undefined;
+    return (this.#earlyEnd.requested ?? this.endedBy) !== undefined;
   }
 
   get #handles(): readonly Handle[] {
@@ -458,8 +511,17 @@ export class Host {
     return true;
   }
 
-  /** Undoes `suspend`: the threads keep the process alive again. */
-  resume(): void {
+  /** Undoes `suspend`: the threads keep the process alive again. With other `threads`, the workers keep their compiled code. */
+  resume(threads = this.threads): void {
+    if (threads !== this.threads) {
+      assert(threads <= this.capacity, 'the memory has rings for each thread');
+      // The scheduler's number follows those of the workers.
+      void this.#scheduler?.terminate();
+      [this.#threads, this.#scheduler, this.#taskPool] = [threads, undefined, undefined];
+      this.#world = singleHostWorld(threads);
+      this.#control = openControl(this.arena, threads);
+      this.#earlyEnd = new EarlyEndTracker(this.#control);
+    }
     for (const handle of this.#handles) handle.keepAlive(true);
   }
 
@@ -472,6 +534,8 @@ export class Host {
     await this.#membership?.leave(fault ?? this.#fault);
     [this.#broken, this.#isClosed] = [true, true];
     this.#control.stop('asked');
-    await Promise.all(this.#handles.map((handle) => handle.terminate()));
+    this.#onClose?.();
+    const forks = Array.from(this.#forks, (fork) => fork.close());
+    await Promise.all([...forks, ...this.#handles.map((handle) => handle.terminate())]);
   }
 }

@@ -3,6 +3,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { importsUserCode, isProgramPath } from '../../base/program-path.ts';
+import { countEarlyWorkers, estimateFileEntries } from '../../base/threads.ts';
 import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import type { TableOptions } from '../../data/load/sample-options.ts';
@@ -186,7 +187,7 @@ export async function prepareJob(
   host: JobHost,
   { job: requestedJob, hooks, explicitWorld, folders }: LoadRequest,
 ) {
-  host.wake();
+  host.wake(countEarlyWorkers(estimateFileEntries(requestedJob.data)));
   const joined = await joinWorld(host, requestedJob, hooks);
   const resumed = await findCheckpoints(requestedJob, explicitWorld ?? joined, hooks);
   if (resumed) folders.push(resumed);

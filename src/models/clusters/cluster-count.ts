@@ -5,6 +5,7 @@
 //
 // This is the variance between clusters divided by the variance within them, each divided by its degrees of freedom.
 // The search tries a coarse grid first, then every number around the best grid point.
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../core/model.ts';
 import type { OptionSearch } from '../core/options/options.ts';
 import { runTrial } from '../core/settings/trial.ts';
@@ -16,21 +17,24 @@ const coarseGrid = [2, 3, 4, 5, 6, 8, 10, 13, 17, 22, maxAutoClusters];
 /** `fitInertia` trains with that many clusters, and returns the inertia. */
 export async function chooseClusterCount(
   session: Session,
-  rows: number,
+  data: Samples,
   fitInertia: (session: Session, nClusters: number) => Promise<number>,
 ): Promise<OptionSearch> {
+  const { rows } = data;
+  const coarse = coarseGrid.filter((nClusters) => nClusters < rows);
   const mark = session.host.arena.mark();
   const totalInertia = await fitInertia(session, 1);
   session.host.arena.release(mark);
   const { best, scored } = await runTrial<number, Score>(session, {
     name: 'cluster-count',
     *candidates(standings) {
-      yield* coarseGrid.filter((nClusters) => nClusters < rows);
+      yield* coarse;
       const index = coarseGrid.indexOf(standings.best?.candidate ?? 1);
       const [from = 2, to = maxAutoClusters] = [coarseGrid[index - 1], coarseGrid[index + 1]];
       for (let nClusters = from; nClusters <= Math.min(to, rows - 1); nClusters++)
         if (!coarseGrid.includes(nClusters)) yield nClusters;
     },
+    independent: { candidates: coarse, data },
     async score(own, nClusters) {
       const inertia = await fitInertia(own, nClusters);
       const between = (totalInertia - inertia) / (nClusters - 1);

@@ -215,7 +215,7 @@ async function resolveClusters(session: Session, request: Request, resolver: Res
     nInit: Math.max(isSearch ? autoRestarts : 1, defaultRestarts(request)),
   });
   if (!isSearch) return {};
-  const optionSearch = await chooseClusterCount(session, data.rows, async (own, nClusters) => {
+  const optionSearch = await chooseClusterCount(session, data, async (own, nClusters) => {
     const trial = { ...request, options: { ...values, nInit, nClusters } };
     return (await trainClusters(own, trial)).objective;
   });

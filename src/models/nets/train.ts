@@ -500,12 +500,12 @@ export async function createTrainer(
     return addLocalSteps(world.size, request, { ...options, ...state });
   };
   const start = async (own: Session, options: NetOptions) => {
-    const workers = countLocalMembers(session, estimateWork(options, split.data.rows));
+    const workers = countLocalMembers(own, estimateWork(options, split.data.rows));
     return run(dropObsoleteParts(own), program, {
-      data: multiTargets ? labelWithRowIndices(host.arena, data) : split.data,
+      data: multiTargets ? labelWithRowIndices(own.host.arena, data) : split.data,
       randomState,
       audit,
-      options: await addHoldout(session, request, options),
+      options: await addHoldout(own, request, options),
       partitions: request.partitions ?? (world.size === 1 ? workers : sumBy(world.threads)),
       workers,
       userKernels: facts.kernels,

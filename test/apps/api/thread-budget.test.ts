@@ -1,5 +1,9 @@
 // Folds, members and targets run side by side within the caller's threads, with the results that they have one after the other.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { mock } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findThreadShare, mapSideBySide } from '../../../src/apps/api/hosts/thread-budget.ts';
@@ -22,15 +26,22 @@ test.after(() => P.close());
 
 /** Watches the runs of all hosts: their most workers at once, and the hosts. */
 function watchRuns() {
-  const seen = { workers: 0, mostWorkers: 0, hosts: new Set<Host>() };
+  const seen = { runs: 0, workers: 0, mostWorkers: 0, hosts: new Set<Host>() };
   const run = Reflect.get(Host.prototype, 'run');
   mock.method(Host.prototype, 'run', function (this: Host, ...args: Parameters<Host['run']>) {
     const { workers = this.threads } = args[1];
     seen.hosts.add(this);
+    seen.runs += 1;
     seen.mostWorkers = Math.max(seen.mostWorkers, (seen.workers += workers));
     return run.apply(this, args).finally(() => (seen.workers -= workers));
   });
   return seen;
+}
+
+/** Each run seems to take a second. */
+function slowDownRuns(seen: { readonly runs: number }) {
+  const now = performance.now.bind(performance);
+  mock.method(performance, 'now', () => now() + 1000 * seen.runs);
 }
 
 test('shares: nested tasks never use more than the outermost threads, and keep their order', async () => {
@@ -112,7 +123,7 @@ test('crossValidate: folds run side by side, with the same scores; a scorer sees
   };
   const [alone, seen] = [await run(1), watchRuns()];
   assert.equal(await run(2), alone);
-  assert.ok(seen.hosts.size >= 3, 'two hosts for folds, and one for the predictions');
+  assert.equal([seen.mostWorkers, seen.hosts.size], [2, 2], 'the predictions reuse a host');
 });
 
 test('a stack in a cross-validation stays within its threads, with the same predictions', async () => {
@@ -140,11 +151,64 @@ test('targets: once one has taken long, the others run on forks, and give the sa
   const predict = async (options: object) =>
     (await new P.GradientBoostingRegressor({ nEstimators: 5, ...options }).fit(X, Y)).predict(X);
   const [alone, seen] = [await predict({ threads: 1 }), watchRuns()];
-  // Each run seems to take a second.
-  const now = performance.now.bind(performance);
-  mock.method(performance, 'now', () => now() + 1000 * Math.min(1, seen.hosts.size));
+  slowDownRuns(seen);
   assert.equal(await predict({}), alone);
   assert.is(seen.hosts.size > 1, usefulCores() > 1);
+});
+
+const trials = {
+  kmeans: (options: object) => new P.KMeans({ nClusters: 'auto', ...options }).fit(X),
+  network: (options: object) => new P.MLPRegressor({ hiddenLayerSizes: [4], ...options }).fit(X, y),
+};
+
+for (const [name, fit] of Object.entries(trials))
+  test(`trials: forks give the same model, and the same progress in the same order (${name})`, async () => {
+    const train = async (options: object) => {
+      const progress: unknown[] = [];
+      const onProgress = ({ seconds: _, ...values }: Record<string, number>) =>
+        progress.push(values);
+      const model = await fit({ ...options, onProgress });
+      return { progress, predicted: await model.predict(X) };
+    };
+    const [alone, seen] = [await train({ threads: 1 }), watchRuns()];
+    slowDownRuns(seen);
+    assert.equal(await train({}), alone);
+    assert.is(seen.hosts.size > 1, usefulCores() > 1);
+  });
+
+test('jobs: targets run on forks of their host, with the same result', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'forks-'));
+  const data = join(folder, 'rows.csv');
+  const lines = drawMatrix(1000, 4).map((row) => [...row, ...row.map((x) => x * row[0]!)].join());
+  writeFileSync(data, ['a,b,c,d,p,q,r,s', ...lines].join('\n'));
+  // With a timeout of its own, a job has its own host, as on the command line.
+  const job = { model: 'boosting', data, label: ['p', 'q', 'r', 's'], pushTimeout: 1e6 } as const;
+  const train = async (more: object) => {
+    const { objective, nIter } = await P.train({ ...job, options: { nEstimators: 5 }, ...more });
+    return { objective, nIter };
+  };
+  const [alone, seen] = [await train({ threads: 1 }), watchRuns()];
+  slowDownRuns(seen);
+  assert.equal(await train({}).finally(() => rmSync(folder, { recursive: true })), alone);
+  assert.is(seen.hosts.size > 1, usefulCores() > 1);
+});
+
+test('forks: a request to end early reaches the open ones and later ones', async () => {
+  const host = new Host({ threads: 2, loaders: 1, variant: 'release' });
+  const open = host.fork!(1);
+  assert.not(open.isEnding);
+  host.endEarly('SIGTERM');
+  assert.equal([open.isEnding, host.fork!(1).isEnding], [true, true]);
+  await host.close();
+  assert.throws(() => open.wake(), /closed/);
+});
+
+test('hosts: workers count as ready once their threads have started', async () => {
+  const host = new Host({ threads: 3, loaders: 1, variant: 'release', builtInOnly: true });
+  host.wake(3);
+  assert.is(host.countReadyWorkers(), 2);
+  while (host.countReadyWorkers() < 3) await sleep(5);
+  await host.close();
 });
 
 test.run();

@@ -5,7 +5,7 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, mapInSteps, sortListInSteps } from '../../../base/steps.ts';
 import { joinColumns } from './ensemble-model.ts';
 import { computeOutputColumns, type MemberOutput } from './member-outputs.ts';
-import type { HeldOutFold } from './training.ts';
+import type { HeldOutFold, PredictMember } from './training.ts';
 
 /** The numbers of rows that have a label and a weight, ascending, the outputs of all members for each, and their `HeldOutFold.counts`. */
 export type HeldOutOutputs = {
@@ -23,16 +23,22 @@ type OutputPlan = {
   readonly signal: AbortSignal | undefined;
 };
 
+export const createPredictor =
+  ({ outputs, classes }: Pick<OutputPlan, 'outputs' | 'classes'>): PredictMember =>
+  (model, m, rows) =>
+    computeOutputColumns(model, outputs[m]!, { ...rows, classes });
+
 /** A row that several folds hold out is listed once for each. */
 export async function collectOutputs(
   folds: AsyncIterable<HeldOutFold> | Iterable<HeldOutFold>,
-  { outputs, classes, targets, signal }: OutputPlan,
+  plan: OutputPlan,
 ): Promise<HeldOutOutputs> {
+  const [{ targets, signal }, predict] = [plan, createPredictor(plan)];
   const [rows, columns, cases]: [number[], number[][], (number | undefined)[]] = [[], [], []];
-  for await (const { models, X, metadata, rows: held, counts } of folds) {
+  for await (const { models, X, metadata, rows: held, counts, outputs } of folds) {
     const own: ArrayLike<number>[][] = [];
-    for (const [m, output] of outputs.entries())
-      own.push(await computeOutputColumns(models[m]!, output, { X, metadata, classes, signal }));
+    for (const [m, model] of models.entries())
+      own.push(outputs?.[m] ?? (await predict(model, m, { X, metadata, signal })));
     const joined = await runCooperatively(joinColumns(own), signal);
     if (joined.length !== held.length)
       throwConfigError(`a member predicts ${joined.length} of ${held.length} rows`);

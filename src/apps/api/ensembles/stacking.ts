@@ -15,7 +15,7 @@ import { omitColumns, selectRows } from '../inputs/selection.ts';
 import { RidgeCV } from '../selection/linear-cv.ts';
 import { defineEnsemble, type Combination, type EnsembleSpec } from './ensemble-class.ts';
 import type { StackMembers } from './ensemble-model.ts';
-import { collectOutputs, throwNoRows, type HeldOutOutputs } from './held-out.ts';
+import { collectOutputs, createPredictor, throwNoRows, type HeldOutOutputs } from './held-out.ts';
 import { describeMember } from './member-models.ts';
 import { listLabels, outputMethods, type MemberOutput } from './member-outputs.ts';
 import {
@@ -144,7 +144,8 @@ async function stackMembers(
   const rowCount = known.reduce((count, k) => count + Number(!Number.isNaN(k)), 0);
   const outputs = members.map((member) => chooseOutput(member, allowed, rowCount));
   const plan = { outputs, classes, targets: known, signal };
-  const heldOut = await collectOutputs(iterateFolds(training, known), plan);
+  const folds = iterateFolds(training, known, { predict: createPredictor(plan) });
+  const heldOut = await collectOutputs(folds, plan);
   if (heldOut.rows.length === 0) throwNoRows();
   const names = options.passthrough === true ? nameOutputs(training, outputs) : undefined;
   const { X, metadata } = await runCooperatively(createFinalRows(training, heldOut, names), signal);

@@ -217,7 +217,16 @@ export type HeldOutFold = {
   readonly rows: Int32Array;
   /** For an aggregated table: the cases of each row that are held out. */
   readonly counts?: Float64Array | undefined;
+  /** The results of `predict` for each member. */
+  readonly outputs?: readonly (ArrayLike<number>[] | undefined)[];
 };
+
+/** The outputs of the model of member `m` for each of the rows. */
+export type PredictMember = (
+  model: object,
+  m: number,
+  rows: Pick<HeldOutFold, 'X' | 'metadata'> & { readonly signal: AbortSignal | undefined },
+) => Promise<ArrayLike<number>[]>;
 
 /** The options that make `part` replay `model`. Those of an ensemble go to its members. */
 function listReplayOptions(part: Part | undefined, model: object): [string, object][] {
@@ -294,12 +303,12 @@ function checkClassesKnown(splits: readonly Split[], targets: Float64Array): voi
 
 /**
  * Fits the members to each fold. A fold with one class to train on is skipped. If no other fold holds out the
- * classes that it lacks, the models of all rows stand in for it.
+ * classes that it lacks, the models of all rows stand in for it. `predict` runs on the threads of each fit, right after it.
  */
 export async function* iterateFolds(
   training: Training,
   targets: Float64Array,
-  { storesModels = false } = {},
+  { storesModels = false, predict }: { storesModels?: boolean; predict?: PredictMember } = {},
 ): AsyncGenerator<HeldOutFold> {
   const { members, features: X, all, params, classes } = training;
   const { signal } = params;
@@ -328,10 +337,13 @@ export async function* iterateFolds(
     const { holdout, counts } = folds.splits[fold]!;
     const { train, test } = await runCooperatively(folds.select(fold, isPrivate), own);
     const division = divideMembers(fitted, X, { ...params, signal: own });
-    const models = isTrainable[fold]
-      ? await mapSideBySide(parts.length, division, (m, share) => fitPart(parts[m]!, train, share))
-      : fullModels;
-    return { models, ...test, rows: holdout, counts: counts?.holdout };
+    const results = await mapSideBySide(parts.length, division, async (m, share) => {
+      const model = isTrainable[fold] ? await fitPart(parts[m]!, train, share) : fullModels[m]!;
+      const rows = { X: test.X, metadata: test.metadata, signal: share };
+      return { model, outputs: await predict?.(model, m, rows) };
+    });
+    const [models, outputs] = [results.map((one) => one.model), results.map((one) => one.outputs)];
+    return { models, outputs, ...test, rows: holdout, counts: counts?.holdout };
   };
   const used = [...folds.splits.keys()].filter((fold) => isTrainable[fold] || needsAllFolds);
   const division = divideFolds(fitted, X, used.length, params);

@@ -138,8 +138,6 @@ export function takeSession(
     job,
     threads: countJobThreads(options),
     share: findThreadShare(options.signal),
-    // The progress of several forks would be mixed.
-    canFork: options.onProgress === undefined,
     reproducible: consistency === 'bsp',
     isCustomProgram,
     isInline,

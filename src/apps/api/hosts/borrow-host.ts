@@ -1,6 +1,7 @@
 // A shared host as one job sees it.
 import { throwIfAborted } from '../../../base/abort.ts';
 import { toFault } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
 import type { Host, JobHost } from '../../../engine/supervisor/host.ts';
 import type { CoreQueue } from './core-queue.ts';
 
@@ -17,7 +18,7 @@ function takeTurns(host: Host, cores: CoreQueue, revoked: AbortSignal): Partial<
   };
   return {
     // The other jobs of the call start threads too.
-    wake: () => host.wake(1),
+    wake: (count = 0) => host.wake(count > limits.earlyWorkers ? count : 1),
     run: (program, request, hooks) =>
       withCores(request.workers ?? host.threads, hooks?.signal ?? revoked, () =>
         host.run(program, request, hooks),
@@ -51,6 +52,7 @@ export function borrowHost(host: Host, cores: CoreQueue | undefined) {
     wake: (count) => host.wake(count),
     run: (program, request, hooks) => host.run(program, request, hooks),
     announceWork: (runNs) => host.announceWork(runNs),
+    countReadyWorkers: () => host.countReadyWorkers(),
     getTaskPool: () => host.getTaskPool(),
     linkStatistics: () => host.linkStatistics(),
     report: (...args) => host.report(...args),

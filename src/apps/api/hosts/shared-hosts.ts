@@ -21,8 +21,6 @@ type HostRequest = {
   readonly threads: number;
   /** Present if the job is a part of a call that runs several. */
   readonly share?: ThreadShare | undefined;
-  /** Gives the host `fork`. */
-  readonly canFork?: boolean;
   /** Gives bit-identical results on every machine. */
   readonly reproducible: boolean;
   /** Runs a user's program, whose modules must not stay loaded for the next job. */
@@ -74,15 +72,16 @@ function createHostCache({ cores, idleMs, unusedBytes = 0 }: PoolOptions) {
     reportGarbage(leases.get(host)!.bytes);
   };
 
-  const acquire = ({ threads, reproducible, isCustomProgram = false }: HostRequest): Host => {
+  const acquire = (request: HostRequest, capacity: number): Host => {
+    const { threads, reproducible, isCustomProgram = false } = request;
     const variant = chooseVariant({ reproducible });
-    const fits = (host: Host) => host.threads === threads && host.variant === variant;
+    const fits = (host: Host) => host.capacity === capacity && host.variant === variant;
     const reusable = isCustomProgram ? undefined : [...idle.keys()].find(fits);
-    if (reusable === undefined)
-      return new Host({ threads, loaders: 1, variant, builtInOnly: !isCustomProgram, unusedBytes });
+    const options = { threads, capacity, variant, builtInOnly: !isCustomProgram, unusedBytes };
+    if (reusable === undefined) return new Host({ ...options, loaders: 1 });
     clearTimeout(idle.get(reusable));
     idle.delete(reusable);
-    reusable.resume();
+    reusable.resume(threads);
     return reusable;
   };
 
@@ -101,16 +100,17 @@ function createHostCache({ cores, idleMs, unusedBytes = 0 }: PoolOptions) {
     // together have more than 2 × cores threads.
     let totalThreads = 0;
     for (const idleHost of [...idle.keys()].reverse()) {
-      totalThreads += idleHost.threads;
+      totalThreads += Math.max(1, idleHost.startedWorkers);
       if (idleHost !== host && totalThreads > 2 * cores) void end(idleHost);
     }
   };
 
-  const lend = (request: HostRequest) => {
-    const host = acquire(request);
+  /** All jobs of a call get hosts of one capacity, so that each can reuse the threads of any other. */
+  const lend = (request: HostRequest, capacity = request.share?.total ?? request.threads) => {
+    const host = acquire(request, capacity);
     const { borrowed, revoke } = borrowHost(host, request.share?.cores);
     const fork = (threads: number): JobHost => {
-      const other = lend({ ...request, threads, canFork: false });
+      const other = lend({ ...request, threads }, capacity);
       copyArenaRange(viewArenaRange(host.arena, host.arena.layout.arenaAt), other.host.arena);
       return { ...other.host, close: other.giveBack };
     };
@@ -118,7 +118,7 @@ function createHostCache({ cores, idleMs, unusedBytes = 0 }: PoolOptions) {
       revoke();
       return release(host, request);
     };
-    return { host: request.canFork ? { ...borrowed, fork } : borrowed, giveBack };
+    return { host: { ...borrowed, fork }, giveBack };
   };
 
   return { lend, endIdle: () => Promise.all([...idle.keys()].map(end)) };

@@ -11,6 +11,8 @@ export type ThreadShare = {
   readonly threads: number;
   /** The cores that a job reserves in the queue of the process. */
   readonly reserved: number;
+  /** The threads of the outermost call. */
+  readonly total: number;
   /** The cores of the outermost call. Every run and task takes its workers from them. */
   readonly cores: CoreQueue;
 };
@@ -64,7 +66,7 @@ export async function mapSideBySide<T>(
     for (const index of upTo(count)) results.push(await run(index, division.signal));
     return results;
   }
-  const cores = outer?.cores ?? createCoreQueue(threads);
+  const { total = threads, cores = createCoreQueue(threads) } = outer ?? {};
   const reserved = Math.max(1, Math.floor(Math.min(threads, outer?.reserved ?? threads) / lanes));
   const running = new Map<number, AbortController>();
   let [next, failedAt, failure, lastMs] = [0, count, undefined as unknown, 0];
@@ -72,7 +74,7 @@ export async function mapSideBySide<T>(
     const [controller, startMs] = [new AbortController(), performance.now()];
     const isLast = index >= count - (count % lanes) && lastMs > longTaskMs;
     const own = countTaskThreads(division, isLast ? count % lanes : lanes);
-    shares.set(controller.signal, { threads: own, reserved, cores });
+    shares.set(controller.signal, { threads: own, reserved, total, cores });
     running.set(index, controller);
     const stopListening = onAbort(division.signal, () => controller.abort(division.signal!.reason));
     try {

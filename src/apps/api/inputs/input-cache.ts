@@ -15,6 +15,7 @@ import {
   type OpenInput,
   type Reload,
 } from './input-data.ts';
+import { findThreadShare } from '../hosts/thread-budget.ts';
 import { markCaptured } from './capture-input.ts';
 import { withExitStack } from '../../../base/exit-stack.ts';
 
@@ -64,7 +65,7 @@ const preprocessingFields: Readonly<Record<keyof Preprocessing<'samples'>, true>
 
 /** Everything that decides the bytes and addresses of loaded rows. The addresses depend on the number of threads. */
 function createKey(
-  threads: number,
+  threads: readonly (number | undefined)[],
   { y, values = {} }: InputData,
   { like, ...options }: InputOptions,
 ) {
@@ -100,7 +101,8 @@ export const openCachedInput: typeof openInput = async (exits, call, input, inpu
   // Snapshots fit only the memory layout of a host with threads.
   const threaded = { ...call.options, isInline: false };
   call = { ...call, options: threaded };
-  const key = createKey(countJobThreads(threaded), input, inputOptions);
+  const threads = [countJobThreads(threaded), findThreadShare(threaded.signal)?.total];
+  const key = createKey(threads, input, inputOptions);
   const { offsets, ...others } = input.values ?? {};
   const lists = [offsets?.values, ...Object.values(others)].filter((list) => list !== undefined);
   const known = cache.snapshots.get(key);

@@ -5,6 +5,7 @@
 //                                              job start  └─▶ Samples in the arena
 import type { ExitStack } from '../../../base/exit-stack.ts';
 import { limits } from '../../../base/limits.ts';
+import { countEarlyWorkers } from '../../../base/threads.ts';
 import { importSpillRules } from '../../../jobs/read/input.ts';
 import type { Session } from '../../../models/core/model.ts';
 import { takeSession } from '../estimators/estimator.ts';
@@ -97,6 +98,9 @@ async function openMatrix(
       session = await session;
     }
   } else if (mayStage) {
+    // The threads start while the matrix is copied.
+    const early = job === 'fit' ? countEarlyWorkers(countStoredNumbers(X)) : 0;
+    if (early > limits.earlyWorkers) session.host.wake(early);
     matrix = {
       ...matrix,
       ...stageMatrix(session.host.arena, matrix.X as FlatMatrix | SparseMatrix),
@@ -110,6 +114,15 @@ async function openMatrix(
     session,
     loaded: await finishMatrix(session, loaded, { ...inputOptions, values, base }),
   };
+}
+
+/** The cells of a list of rows, judged by its first one. A text has an entry for each word. 0 for another kind of table. */
+function estimateTableEntries(X: object): number {
+  const [first] = Array.isArray(X) ? (X as unknown[]) : [];
+  if (typeof first === 'string') return ((X as unknown[]).length * first.length) / 8;
+  return typeof first === 'object' && first
+    ? (X as unknown[]).length * Object.keys(first).length
+    : 0;
 }
 
 async function openTable(
@@ -127,7 +140,7 @@ async function openTable(
   const options = { ...given, isSplitPart: isSplitPart(input.X) };
   const session = await takeSession(exits, call.job, call.options);
   // The threads start while the rows are read.
-  session.host.wake();
+  session.host.wake(countEarlyWorkers(call.job === 'fit' ? estimateTableEntries(input.X) : 0));
   const collected = await collecting;
   const loaded = await loadCollected(session, collected, options);
   deferSpillRemoval(exits, session, loaded);

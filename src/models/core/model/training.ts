@@ -90,6 +90,8 @@ export type Session = {
   readonly signal: AbortSignal;
   onProgress(clock: number, values: Metrics): void;
   onEvent(event: Event, thread: number): void;
+  /** Called after each run of a program. */
+  onRun?(workers: number, ms: number): void;
   /** Called after each trial, with the number of candidates that it has scored. */
   onTrial?(trial: TrialReport): void;
   /** With a `code`, an estimator also emits it as a process warning. */

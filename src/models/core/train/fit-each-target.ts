@@ -22,7 +22,7 @@ type TargetResult = Pick<FitResult, 'run' | 'nIter' | 'converged' | 'settings'> 
 
 type Request = Parameters<Definition['train']>[1];
 
-/** Leaves the session's memory as it was. `place` puts the model into an arena. */
+/** Leaves the session's memory as it was. Returns a function that puts the model into an arena. */
 async function fitTarget(
   session: Session,
   request: Request,
@@ -47,13 +47,11 @@ async function fitTarget(
     metrics = {},
   } = fitResult.evaluate ? await fitResult.evaluate() : fitResult;
   const facts = { ...columnMetadata(targetData), ...fitResult.facts, ...extraFacts };
-  const cost = { workers: fitResult.run.plan.workers, bytes: arena.mark() - arena.layout.arenaAt };
   const putTensors = takeTensors(arena, mark, listFittedTensors(state, facts, fitResult.tensors));
-  const place = (into: Arena): TargetResult => {
+  return (into: Arena): TargetResult => {
     const trained = { model, facts, tensors: putTensors(into) };
     return { ...fitResult, model: { name: target.name, trained }, objective, metrics };
   };
-  return { ...cost, place };
 }
 
 /** Trains one model per target. */
@@ -68,7 +66,7 @@ export async function fitEachTarget(
   );
   return mergeResults(
     data,
-    fitted.map(({ place }) => place(session.host.arena)),
+    fitted.map((place) => place(session.host.arena)),
   );
 }
 

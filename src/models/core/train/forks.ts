@@ -1,80 +1,129 @@
-// Runs independent trainings on the same data. They start one after the other. Once one has shown that it takes long and
-// leaves threads idle, the others run side by side, each on a fork of the host.
+// Runs independent trainings on the same data: the targets of a table, or the candidates of a trial. They start one after the
+// other. Once one has shown that it takes long and leaves threads idle, the others run side by side, each on a fork of the host.
 import { limits } from '../../../base/limits.ts';
 import { upTo } from '../../../base/lists.ts';
-import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
 import type { Session } from '../model.ts';
 
-/** The workers of a training, and the bytes that it had allocated, with the data. */
-type Cost = Readonly<Record<'workers' | 'bytes', number>>;
+/** Of one training: its time, its mean number of workers, and the most bytes that it had allocated, with the data. */
+type Cost = Readonly<Record<'ms' | 'workers' | 'bytes', number>>;
 type Train<T> = (session: Session, index: number) => Promise<T>;
 
 /** The time that a new thread needs to start, and to compile a model's code. */
 const coldStartMs = 200;
 
-/** `left`: the number of trainings that remain, and their time on one lane. */
-function countLanes(session: Session, cost: Cost, left: Readonly<Record<'count' | 'ms', number>>) {
+async function measureCost<T>(session: Session, train: (own: Session) => Promise<T>) {
+  const [{ arena }, startMs] = [session.host, performance.now()];
+  let [runMs, workerMs, end] = [0, 0, arena.mark()];
+  const result = await train({
+    ...session,
+    onRun(workers, ms) {
+      [runMs, workerMs, end] = [runMs + ms, workerMs + workers * ms, Math.max(end, arena.mark())];
+      session.onRun?.(workers, ms);
+    },
+  });
+  const [ms, workers] = [performance.now() - startMs, Math.round(workerMs / runMs) || 1];
+  return { result, cost: { ms, workers, bytes: end - arena.layout.arenaAt } };
+}
+
+function countLanes(session: Session, cost: Cost, remaining: number) {
   const freeBytes = Math.min(limits.searchCopyBytes, session.countFreeBytes?.() ?? Infinity);
   const byMemory = freeBytes / (cost.bytes + cost.workers * limits.threadBytes);
   const byThreads = session.host.threads / cost.workers;
-  return Math.floor(Math.min(left.count, left.ms / coldStartMs, byThreads, byMemory));
+  return Math.floor(Math.min(remaining, (remaining * cost.ms) / coldStartMs, byThreads, byMemory));
 }
 
-/** A session on another host. Its messages wait in `messages`, so that their order does not depend on timing. */
-const deferMessages = (session: Session, host: JobHost, messages: (() => void)[]): Session => ({
+/** Holds back the messages of a training until `open`, so that their order does not depend on timing. */
+function createOutbox() {
+  let held: (() => void)[] | undefined = [];
+  return {
+    post: (send: () => void) => void (held ? held.push(send) : send()),
+    open() {
+      for (const send of held!) send();
+      held = undefined;
+    },
+  };
+}
+
+type Outbox = ReturnType<typeof createOutbox>;
+
+/** It keeps the session's world, which decides the partitions. */
+const moveSession = (session: Session, host: JobHost, { post }: Outbox): Session => ({
   ...session,
   host,
-  world: host.world,
-  warn: (...args) => void messages.push(() => session.warn(...args)),
-  say: (...args) => void messages.push(() => session.say?.(...args)),
-  onTrial: (trial) => void messages.push(() => session.onTrial?.(trial)),
+  runProgram: undefined,
+  warn: (...args) => post(() => session.warn(...args)),
+  say: (...args) => post(() => session.say?.(...args)),
+  onTrial: (trial) => post(() => session.onTrial?.(trial)),
+  onProgress: (...args) => post(() => session.onProgress(...args)),
+  onEvent: (...args) => post(() => session.onEvent(...args)),
 });
 
 async function trainOnForks<T>(
   session: Session,
-  { indices, lanes }: { readonly indices: readonly number[]; readonly lanes: number },
+  { indices, lanes, goesOn }: { indices: readonly number[]; lanes: number; goesOn: () => boolean },
   train: Train<T>,
 ): Promise<T[]> {
   const threads = Math.floor(session.host.threads / lanes);
-  const outcomes: { messages: (() => void)[]; result: Promise<T> }[] = [];
+  const outcomes: { outbox: Outbox; result: Promise<T> }[] = [];
   let hasFailed = false;
   const work = async () => {
     const host = session.host.fork!(threads);
-    while (outcomes.length < indices.length && !hasFailed) {
-      const messages: (() => void)[] = [];
-      const result = train(deferMessages(session, host, messages), indices[outcomes.length]!);
-      outcomes.push({ messages, result });
+    while (outcomes.length < indices.length && !hasFailed && goesOn()) {
+      const outbox = createOutbox();
+      const result = train(moveSession(session, host, outbox), indices[outcomes.length]!);
+      outcomes.push({ outbox, result });
       await result.catch(() => (hasFailed = true));
     }
     await host.close();
   };
   // A fork that cannot be opened leaves its work to the others.
-  const [first] = await Promise.allSettled(upTo(lanes).map(work));
-  if (outcomes.length === 0) throw (first as PromiseRejectedResult).reason;
+  const working = Promise.allSettled(upTo(lanes).map(work));
   const results: T[] = [];
-  for (const { messages, result } of outcomes) {
-    for (const send of messages) send();
-    results.push(await result);
+  try {
+    // A lane adds its next outcome before this loop asks for it.
+    for (const { outbox, result } of outcomes) {
+      outbox.open();
+      results.push(await result);
+    }
+  } finally {
+    await working;
   }
+  if (outcomes.length === 0) throw ((await working)[0] as PromiseRejectedResult).reason;
   return results;
 }
 
+/** A fork has neither the checkpoints of its host, nor its files, nor its peers. */
+export const canFork = ({ host, checkpointer }: Session, data: Dataset): boolean =>
+  host.fork !== undefined &&
+  checkpointer === undefined &&
+  data.spill === undefined &&
+  host.world.size === 1;
+
+type Trainings = {
+  readonly data: Dataset;
+  readonly count: number;
+  /** No further training starts once this is false. */
+  readonly goesOn?: () => boolean;
+};
+
 /** Calls `train` for 0 … count − 1. Each call must leave the memory as it was. @throws the first error, as a loop would */
-export async function mapOnForks<T extends Cost>(
+export async function mapOnForks<T>(
   session: Session,
-  { data, count }: { readonly data: Samples; readonly count: number },
+  { data, count, goesOn = () => true }: Trainings,
   train: Train<T>,
 ): Promise<T[]> {
-  const canFork = session.host.fork && !session.checkpointer && data.spill === undefined;
   const results: T[] = [];
   for (const index of upTo(count)) {
-    const startMs = performance.now() + (index === 0 ? coldStartMs : 0);
-    results.push(await train(session, index));
+    const { result, cost } = await measureCost(session, (own) => train(own, index));
+    results.push(result);
+    if (!goesOn()) break;
     const indices = upTo(count).slice(index + 1);
-    const left = { count: indices.length, ms: indices.length * (performance.now() - startMs) };
-    const lanes = canFork ? countLanes(session, results[index]!, left) : 1;
-    if (lanes > 1) return [...results, ...(await trainOnForks(session, { indices, lanes }, train))];
+    const warm = { ...cost, ms: cost.ms - (index === 0 ? coldStartMs : 0) };
+    const lanes = canFork(session, data) ? countLanes(session, warm, indices.length) : 1;
+    if (lanes > 1)
+      return [...results, ...(await trainOnForks(session, { indices, lanes, goesOn }, train))];
   }
   return results;
 }

@@ -1,6 +1,6 @@
 // Runs programs of the library, and reads their buffers.
 import { unreachable } from '../../../base/assert.ts';
-import { chooseWorkerCount, evenOutWorkers } from '../../../base/threads.ts';
+import { chooseWorkerCount, evenOutWorkers, isWorthWaiting } from '../../../base/threads.ts';
 import { collective } from '../../../base/collective.ts';
 import { defaultPartitionCount, minPartitions } from '../../../base/world.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
@@ -111,7 +111,13 @@ function countRunWorkers({ host, world, byWork }: Session, request: RunOptions):
   const worthwhile = host.announceWork?.(steps * stepNs);
   const workers = chooseWorkerCount(stepNs, Math.min(host.threads, worthwhile ?? Infinity));
   const { tasks = Math.max(request.partitions, minPartitions) } = request;
-  return evenOutWorkers(workers, tasks, host.threads);
+  const wanted = evenOutWorkers(workers, tasks, host.threads);
+  const ready = host.countReadyWorkers?.() ?? wanted;
+  if (wanted <= ready || !request.steps || isWorthWaiting(steps * stepNs, ready, wanted))
+    return wanted;
+  // The others start meanwhile, for the next run.
+  host.wake(wanted);
+  return evenOutWorkers(ready, tasks, ready);
 }
 
 /** Says what --audit has verified. */
@@ -142,6 +148,7 @@ async function start<L extends Layout>(
   // Only the planner knows the whole setup, so the layout is taken when it asks for the buffers.
   let layout = {} as L;
   const buffers = (setup: Setup<unknown>) => listBuffers((layout = program.bufferLayout!(setup)));
+  const startMs = performance.now();
   const result = await runWithCheckpoints(
     session,
     program.bufferLayout ? { ...program, buffers } : program,
@@ -171,6 +178,7 @@ async function start<L extends Layout>(
       ...checkpoint.hooks,
     },
   );
+  session.onRun?.(result.plan.workers, performance.now() - startMs);
   reportAudit(session, result);
   const buffer = (name: string) => result.plan.buffers[name]!;
   return { ...result, buffers: viewBuffers({ arena: session.host.arena, buffer }, layout) };

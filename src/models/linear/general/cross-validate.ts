@@ -63,9 +63,11 @@ export async function crossValidate(
   checkCanSplit(session, data, msg`--cv with --loss ${options.loss}`);
   const splits = createInnerSplits(session.host.arena, data, { folds, randomState });
   const weights = countWeights(session.host.arena, data);
+  const candidates = listLambdaRatios(options);
   const { best, scored } = await runTrial(session, {
     name: 'lambda-path',
-    candidates: () => listLambdaRatios(options),
+    candidates: () => candidates,
+    independent: { candidates, data },
     folds: splits.length,
     score(own, alphaRatio: number, fold): Promise<Score> {
       const split = splits[fold]!;

@@ -71,10 +71,11 @@ async function chooseTopicCount(
 ): Promise<OptionSearch> {
   const { data, maxIter = defaultMaxIter } = withTopics(minTopics);
   const limit = Math.max(minTopics, Math.floor(data.documents / minDocumentsPerTopic));
+  const candidates = [...new Set(candidateTopicCounts.map((count) => Math.min(count, limit)))];
   const { best, scored } = await runTrial<number, Score>(session, {
     name: 'topic-count',
-    candidates: () =>
-      new Set(candidateTopicCounts.map((nComponents) => Math.min(nComponents, limit))),
+    candidates: () => candidates,
+    independent: { candidates, data },
     async score(own, nComponents) {
       const trial = { ...withTopics(nComponents), maxIter: Math.ceil(trialPassShare * maxIter) };
       const trained = { model: 'lda', ...(await trainTopics(own, trial)) };
