@@ -48,6 +48,7 @@ import { formatMessage, type Message, type Wording } from '../base/message.ts';
 import type { SettingMap, Settings } from '../models/core/settings/settings.ts';
 import type { RoleOptions } from '../data/load-vectors.ts';
 import type { MapSettings } from '../models/cluster-map/options.ts';
+import type { OptionSources } from '../models/core/settings/sources.ts';
 
 export type InputOptions = FileFormatOptions & {
   /** CSV: name or number of the label column, or `last`. */
@@ -137,8 +138,8 @@ export type TrainJob = {
   readonly audit: boolean;
   /** Whether partitions move away from slow hosts. Default: if that keeps the model's bits. */
   readonly rebalance?: boolean | undefined;
-  /** Names of the options that the user set. A warning names any that have no effect. */
-  readonly typed?: readonly string[] | undefined;
+  /** The options that the user has written. A warning names any that have no effect. */
+  readonly sources?: OptionSources | undefined;
   /** Kernels are checked for accesses out of bounds. */
   readonly check?: boolean | undefined;
   readonly pushTimeoutMs: number;
@@ -185,7 +186,7 @@ export type TrainJob = {
 };
 
 /** Common part of the jobs that apply a saved model to data. */
-type ScoringJob = Pick<TrainJob, 'cluster' | 'launch'> & {
+type ScoringJob = Pick<TrainJob, 'cluster' | 'launch' | 'sources'> & {
   readonly modelDirectory: string;
   /** The module of the custom algorithm that has trained the model. */
   readonly program?: string | undefined;
@@ -194,8 +195,6 @@ type ScoringJob = Pick<TrainJob, 'cluster' | 'launch'> & {
   /** Memory limit for data and model, in bytes. Default: most of the machine's memory. */
   readonly memory?: number | undefined;
   readonly input: InputOptions;
-  /** Names of the input options that the user set. A warning names any that have no effect. */
-  readonly typed?: readonly string[] | undefined;
 };
 
 export type PredictJob = ScoringJob & {

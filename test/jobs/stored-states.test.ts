@@ -232,13 +232,13 @@ test('unset CLI options keep their checkpointed values, but API options must mat
   const change = (text: string) => text.replace('"continuation":true', '"continuation":false');
   const { said } = await goOn('mf', { change });
   assert.match(said, /resuming after pass/);
-  const { typed: _, ...job } = parseTrainJob(trainings['mf']!.line);
+  const { sources: _, ...job } = parseTrainJob(trainings['mf']!.line);
   const refused = await goOn('mf', { change, job }).then(() => 'trained', String);
   assert.match(refused, /--continuation was false and is now true/);
 });
 
 test('an API run resumes a boosting checkpoint with the former default loss', async () => {
-  const { typed: _, ...job } = parseTrainJob(trainings['boosting']!.line);
+  const { sources: _, ...job } = parseTrainJob(trainings['boosting']!.line);
   const goOnFrom = (loss: string) => {
     const change = (text: string) =>
       text.replace(/"given":.*?\],/, '').replace('"loss":"squared"', `"loss":"${loss}"`);

@@ -12,6 +12,7 @@ import { largeRows } from '../../src/models/trees/boosting/options.ts';
 import { noData } from '../helpers/hosts.ts';
 import { models } from '../helpers/registry.ts';
 import { trainOn } from '../helpers/models.ts';
+import { addSources } from '../../src/models/core/settings/sources.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-unused-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -102,14 +103,14 @@ for (const model of models) {
         audit: false,
         ...(passes !== undefined && { maxIter: passes }),
       };
-      const plain = await trainOn(model.name, { ...job, options, typed: [], onEvent });
+      const plain = await trainOn(model.name, { ...job, options, sources: {}, onEvent });
       assert.not.match(told.join('\n'), / ignores /);
       const more = await trainOn(model.name, {
         ...job,
         options: { ...options, ...others },
         ...(ignored.includes('tol') && { tol: 0.5 }),
         ...(ignored.includes('max-iter') && { maxIter: 7 }),
-        typed: [...ignored, 'random-state'],
+        sources: addSources({}, [...ignored, 'random-state'], 'user'),
         onEvent,
       });
       assert.is(more.modelHash, plain.modelHash, ignored.join());
@@ -133,7 +134,13 @@ test('boosting: warns once per reason, and only about options that were passed',
   const typed = ['consistency', 'staleness', 'tol', 'n-estimators', 'drop', 'user', 'vocabulary'];
   const policy = { consistency: 'ssp', staleness: 3, tol: 0.1 } as const;
   const options = { 'n-estimators': 2 };
-  await trainOn('boosting', { data: files['class']!, options, ...policy, typed, onEvent });
+  await trainOn('boosting', {
+    data: files['class']!,
+    options,
+    ...policy,
+    sources: addSources({}, typed, 'user'),
+    onEvent,
+  });
   assert.equal(
     told.filter((text) => / ignores /.test(text)),
     [
@@ -155,7 +162,13 @@ test('data-dependent options are reported when they have no effect', async () =>
     const told: string[] = [];
     const onEvent = (event: JobEvent) =>
       event.kind === 'warning' && told.push(formatMessage(event.text));
-    await trainOn(model, { data, maxIter: 2, options: {}, typed, onEvent });
+    await trainOn(model, {
+      data,
+      maxIter: 2,
+      options: {},
+      sources: addSources({}, typed, 'user'),
+      onEvent,
+    });
     return told.filter((text) => / ignores /.test(text));
   };
   const ratings = Array.from({ length: 60 }, (_, i) => lines.ratings(i));

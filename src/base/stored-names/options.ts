@@ -259,31 +259,34 @@ export function fromStoredOptions<T>(model: string, stored: Dictionary<T>): Dict
 type Job = {
   readonly model: string;
   readonly options: Dictionary<unknown>;
-  readonly typed?: readonly string[] | undefined;
+  readonly sources?: Dictionary<string> | undefined;
   readonly search?: { readonly space: Dictionary<unknown> } | undefined;
 };
 
+/** Logs and checkpoints list the flags that the user has written. */
+type StoredFlags = { readonly typed?: readonly string[] };
+
 /** A job as logs and checkpoints store it. */
-export function downgradeJob<J extends Job>(job: J): J {
-  const { model, options, typed, search } = job;
+export function downgradeJob<J extends Job>({ sources, ...job }: J): J & StoredFlags {
+  const { model, options, search } = job;
+  const flags = sources && Object.keys(sources).map(kebabCase);
   return {
-    ...downgradeKeys(job, renamedJobFields),
+    ...downgradeKeys(job as J, renamedJobFields),
     options: toStoredOptions(model, options),
-    ...(typed && { typed: typed.map((name) => downgradeName(model, downgradeFlag(name))) }),
+    ...(flags && { typed: flags.map((name) => downgradeName(model, downgradeFlag(name))) }),
     ...(search && { search: { ...search, space: downgradeOptions(model, search.space) } }),
   };
 }
 
 /** The job that a log or a checkpoint has stored. */
-export function upgradeJob<J extends Job>(job: J): J {
-  const { model, options, typed, search } = job;
+export function upgradeJob<J extends Job>({ typed, ...job }: J & StoredFlags): J {
+  const { model, options, search } = job;
+  const flags = typed?.map((name) => upgradeName(model, lookUp(renamedFlags['*'], name) ?? name));
   return {
     // `downgradeJob` renames keys, and leaves their values as they are.
-    ...upgradeKeys(job, renamedJobFields, (_, value) => value),
+    ...upgradeKeys(job as J, renamedJobFields, (_, value) => value),
     options: upgradeOptions(model, options),
-    ...(typed && {
-      typed: typed.map((name) => upgradeName(model, lookUp(renamedFlags['*'], name) ?? name)),
-    }),
+    ...(flags && { sources: Object.fromEntries(flags.map((name) => [camelCase(name), 'user'])) }),
     ...(search && { search: { ...search, space: upgradeOptions(model, search.space) } }),
   };
 }

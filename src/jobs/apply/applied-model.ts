@@ -41,12 +41,12 @@ async function checkSameModel(world: World, directory: string, card: object): Pr
 
 /** Opens the job's model on a new host, which joins the job's other hosts. `readsRows`: see `openModel`. */
 export function withModel<T>(
-  job: Pick<PredictJob, 'modelDirectory' | 'program' | 'threads' | 'typed' | 'cluster'>,
+  job: Pick<PredictJob, 'modelDirectory' | 'program' | 'threads' | 'sources' | 'cluster'>,
   hooks: JobHooks,
   use: (applied: AppliedModel) => Promise<T>,
   readsRows?: OnDiskSelector,
 ): Promise<T> {
-  const { modelDirectory, program, threads, typed = [], cluster } = job;
+  const { modelDirectory, program, threads, sources = {}, cluster } = job;
   const options = { threads, makeHost: hooks.makeHost, hostsHere: cluster?.hostsHere };
   return withHost(options, async (host) => {
     const world = cluster
@@ -70,7 +70,7 @@ export function withModel<T>(
         await import('#node-lazy/jobs/host/cluster')
       ).verifyJobFiles(world, job as DistributedJob, hooks));
     const session = createSession(host, filterHooks(world, hooks), world);
-    for (const text of listUnusedForSavedModel(opened.model, typed)) session.warn(text);
+    for (const text of listUnusedForSavedModel(opened.model, sources)) session.warn(text);
     return use({ ...opened, host, session, lacksFiles });
   });
 }

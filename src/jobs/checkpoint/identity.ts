@@ -24,6 +24,7 @@ import {
   listValidationFiles,
 } from '../read/job-files.ts';
 import { hashAllFiles, hashData, type DataHash } from './data-hash.ts';
+import { camelCase } from '../../base/name-case.ts';
 
 /** Identifies files by content, not by path. */
 type Content = readonly Pick<DataFile, 'bytes' | 'sha256'>[];
@@ -68,7 +69,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'threads',
   'byHosts',
   'byWork',
-  'typed',
+  'sources',
   'watched',
   'wish',
 ]);
@@ -103,7 +104,7 @@ export function describeSettings(
   const fields = Object.entries(job).filter(([name]) => !ignoredFields.has(name));
   const { typed, ...stored } = downgradeJob({
     ...(Object.fromEntries(fields) as TrainJob),
-    typed: job.typed,
+    sources: job.sources,
   });
   return {
     job: (isProgramPath(job.model) ? redactStrings : normalizeJson)(stored) as Identity['job'],
@@ -261,7 +262,8 @@ export function extractDefaults({ job, given }: Identity): Readonly<Record<strin
   const isImplied = (name: string, value: unknown) => name === 'early-stopping' && value === 'auto';
   const defaults = options.filter(
     ([name, value]) =>
-      isImplied(name, value) || (given ? !given.includes(name) : isOld(name, value)),
+      isImplied(name, value) ||
+      (given ? !given.map(camelCase).includes(camelCase(name)) : isOld(name, value)),
   );
   return upgradeOptions(String(job['model']), Object.fromEntries(defaults));
 }

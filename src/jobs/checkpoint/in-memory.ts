@@ -9,7 +9,7 @@ import type { TrainJob } from '../job.ts';
 import { loadResumeInfo, openCheckpoint } from './checkpoint.ts';
 import type { DataHash } from './data-hash.ts';
 import { describeSettings, type Identity } from './identity.ts';
-import { isFixed, type OptionSources } from '../../models/core/settings/sources.ts';
+import { addSources, isFixed, type OptionSources } from '../../models/core/settings/sources.ts';
 
 /** Adds bytes of the host's memory to the hash of one of a data set's arrays, so that its blocks do not matter. */
 type Add = (array: string, at: number, bytes: number) => void;
@@ -66,8 +66,9 @@ type Fit = {
 async function identify(session: Session, { model, request, sources }: Fit): Promise<Identity> {
   const { data, validation, from, options, maxIter, tol, randomState, policy } = request;
   const { host } = session;
-  const typed = Object.keys(options).filter((name) => isFixed(sources, name));
-  const job = { model, options, maxIter, tol, randomState, ...policy, typed };
+  const names = Object.keys(options).filter((name) => isFixed(sources, name));
+  const own = addSources({}, names, 'user');
+  const job = { model, options, maxIter, tol, randomState, ...policy, sources: own };
   const warmStart = from && { bytes: 0, blockHash: await hashModel(host.arena, from) };
   return {
     ...describeSettings(job, host.variant ?? 'release'),

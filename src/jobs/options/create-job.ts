@@ -19,6 +19,7 @@ import { listSearchedValues } from '../search/spec.ts';
 import type { readOptions } from './input-options.ts';
 import { resolveCheckpoint, toThresholdSpec, type CheckpointValues } from './shared-fields.ts';
 import { resourceOptions, savingOptions, trainOptions } from './train-options.ts';
+import { addSources } from '../../models/core/settings/sources.ts';
 
 /** The input options that the user gave, as the library takes them. */
 export type ReadValues = WrittenOptions<typeof readOptions> & {
@@ -113,7 +114,7 @@ function createModelFields(values: TrainValues, { model, specs, options, search 
   return {
     options: { ...(isBuiltIn && listDefaults(specs)), ...given },
     byHosts: isBuiltIn && values.staleness === undefined,
-    ...(specs && { typed: [...new Set(names)] }),
+    ...(specs && { sources: addSources({}, names, 'user') }),
   };
 }
 

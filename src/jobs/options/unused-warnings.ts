@@ -65,7 +65,7 @@ function formatWarnings(
 /** Warnings about reading options that have no effect with a saved model. `flags`: names of the given options. */
 export function listUnusedForSavedModel(
   { name, input }: Pick<LooseModel, 'name' | 'input'>,
-  flags: readonly string[],
+  sources: OptionSources,
 ) {
   const why = 'because that was fixed during training';
   const unused: Unused<string> = {
@@ -75,7 +75,9 @@ export function listUnusedForSavedModel(
   };
   return formatWarnings(
     name,
-    flags.flatMap((option) => (unused[option] ? [[option, unused[option]] as const] : [])),
+    listWrittenFlags(sources).flatMap((option) =>
+      unused[option] ? [[option, unused[option]] as const] : [],
+    ),
   );
 }
 

@@ -12,6 +12,7 @@ import {
   createReplaySource,
   incompleteReplayWarning,
   listSettingValues,
+  selectDecision,
   selectReplayed,
   type ReplaySource,
 } from '../resolve/replay.ts';
@@ -21,6 +22,7 @@ import { msg } from '../../base/message.ts';
 import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
 import { addSources, type OptionSources } from '../../models/core/settings/sources.ts';
 import { omitUndefined } from '../../base/optional-fields.ts';
+import { toThresholdSpec } from '../options/shared-fields.ts';
 
 /** The options about the input, in one flat record. */
 export const flattenInput = ({ input, apart, wish }: TrainJob) => ({
@@ -35,14 +37,13 @@ export const flattenInput = ({ input, apart, wish }: TrainJob) => ({
   costs: wish?.costs,
 });
 
-/** Who has set the options of a job as it was requested. A job without a list of flags has no defaults among its options. */
+/** Who has set the options of a job as it was requested. A job without `sources` has no defaults among its options. */
 export function listJobSources(job: TrainJob): OptionSources {
-  const written = addSources({}, job.typed ?? [], 'user');
   const others = omitUndefined({
-    ...(!job.typed && !job.replay && job.options),
+    ...(!job.sources && !job.replay && job.options),
     ...flattenInput(job),
   });
-  const own = addSources(written, Object.keys(others), 'implied');
+  const own = addSources(job.sources ?? {}, Object.keys(others), 'implied');
   return addSources(own, Object.keys(job.replay?.settings.options ?? {}), 'replay');
 }
 
@@ -88,10 +89,11 @@ export function applyReplay(job: TrainJob, model: LooseModel, source: ReplaySour
     return Object.keys(merged).length > 0 && { [group]: merged as Group };
   };
   const { input } = job;
-  const { label = input.label, positive, threshold } = listSettingValues(replayed.input);
+  const { label = input.label, positive } = listSettingValues(replayed.input);
+  const decision = toThresholdSpec(selectDecision(replayed));
   const wish = {
     ...(positive !== undefined && { label: String(positive) }),
-    ...(threshold !== undefined && { threshold: Number(threshold) }),
+    ...decision,
     ...job.wish,
   };
   return {
@@ -110,6 +112,7 @@ export function applyReplay(job: TrainJob, model: LooseModel, source: ReplaySour
     },
     ...merge('apart', job.apart),
     ...(Object.keys(wish).length > 0 && { wish }),
+    ...(decision.costs && { holdout: { ...job.holdout, asked: true } }),
     replay: { settings: replayed, template: source.template },
   };
 }

@@ -4,6 +4,7 @@ import type { LooseModel } from '../../models/core/model.ts';
 import { listDefaults } from '../../models/core/options/options.ts';
 import { toVariantOptions } from '../../models/core/options/variant-options.ts';
 import type { TrainJob } from '../job.ts';
+import { isSetByUser } from '../../models/core/settings/sources.ts';
 
 /** `source`: the data, or the kind of the saved model that the job continues or replays. @throws ERR_CONFIG */
 export function switchToVariant<Model extends LooseModel>(
@@ -13,12 +14,12 @@ export function switchToVariant<Model extends LooseModel>(
   // The replay of a binary model leaves the variant to the classes.
   const isOpen = source === model.name && job.warmStart === undefined;
   if (model.selectVariant === undefined || source === undefined || isOpen) return { job, model };
-  const { options } = job;
+  const { options, sources = {} } = job;
   const defaults = listDefaults(model.options);
   const given = model.options
     .map(({ name }) => name)
     .filter(
-      (name) => job.typed?.includes(name) || (options[name] ?? defaults[name]) !== defaults[name],
+      (name) => isSetByUser(sources, name) || (options[name] ?? defaults[name]) !== defaults[name],
     );
   // TypeScript cannot know that the data has the kind that the model reads.
   const variant = model.selectVariant(source as Samples | string, given);

@@ -21,6 +21,7 @@ import {
   type Settings,
 } from '../../models/core/settings/settings.ts';
 import { isSetByUser, type OptionSources } from '../../models/core/settings/sources.ts';
+import type { Costs } from '../../models/metrics/operating-point.ts';
 
 /** The options about the input that are settings. Lists of columns are not: the columns have their own settings. */
 export const inputSettings = {
@@ -142,9 +143,11 @@ export function nameTargets(schema: Schema | undefined): string | undefined {
 function describeInput(data: Dataset, sources: SettingSources, replayed: SettingMap = {}) {
   const { input, resolved } = sources;
   const names: readonly string[] = Object.values(inputSettings).flat();
+  const costs = input['costs'] as Costs | undefined;
   const values = {
     label: nameTargets('schema' in data ? data.schema : undefined) ?? input['label'],
     threshold: input['threshold'],
+    costs: costs && [costs.missed, costs.falseAlarm],
     positive: 'wanted' in data ? data.wanted : undefined,
     ...Object.fromEntries(names.map((name) => [name, input[name]])),
   };

@@ -127,7 +127,7 @@ export function explainReplayFailure(thrown: unknown): unknown {
   return editMessage(thrown, (text) => msg`${text}\n${hint}`);
 }
 
-/** The call that replays. `values`: its options, its label and any list of margins. */
+/** The call that replays. `values`: its options, its label, and any lists of margins and weights. */
 type Call = {
   readonly sources: OptionSources;
   readonly values: Readonly<Record<string, unknown>>;
@@ -154,7 +154,11 @@ export function selectReplayed(
     specs.some((spec) => !isPerRun(spec) && isChanged(spec.name));
   const groups = [...linkedSettings, ['threshold', 'costs']];
   const linked = groups.filter((group) => group.some((name) => isSetByUser(sources, name)));
-  if (hasOtherTarget || isSetByUser(sources, 'positive')) linked.push(['positive', 'threshold']);
+  if (hasOtherTarget || isSetByUser(sources, 'positive'))
+    linked.push(['positive', 'threshold', 'costs']);
+  // A threshold suits the probabilities that it was tuned on, and the unit of the weights can change them.
+  const hasWeights = Boolean(read('sample-weight') ?? stored['sampleWeight']);
+  if (input['costs'] && !isUpdate && (isOpen || hasWeights)) linked.push(['threshold']);
   // An update finds its own length, which guards against forgetting.
   if (isUpdate)
     linked.push(
@@ -176,6 +180,14 @@ export function selectReplayed(
     ...(targets && { targets: Object.fromEntries(byTarget) }),
     ...(isOpen && { isOpen }),
   };
+}
+
+/** The replayed threshold, or else the costs that choose it again. */
+export function selectDecision({ input }: Settings) {
+  const { threshold, costs } = listSettingValues(input);
+  if (threshold !== undefined) return { threshold: Number(threshold) };
+  const [falseNegative = 0, falsePositive = 0] = (costs ?? []) as readonly number[];
+  return costs ? { costs: { falseNegative, falsePositive } } : {};
 }
 
 const markReplayed = (setting: Setting): Setting => ({

@@ -21,7 +21,7 @@ export type LoggedRun = {
 /** Job fields left out: shown elsewhere, or without effect on the model. */
 const omittedFields = new Set([
   'command',
-  'typed',
+  'sources',
   'data',
   'test',
   'out',

@@ -89,8 +89,9 @@ async function upgradeWeighting(job: TrainJob, directory: string): Promise<Train
   if (!isWeighting(job.model, weights)) return job;
   const log = await readFile(join(directory, 'events.jsonl'), 'utf8').catch(() => '');
   if (!log.includes('"neighbour weighting: ')) return job;
-  const typed = job.typed?.map((name) => (name === 'sample-weight' ? 'weights' : name));
-  return { ...job, options: { ...others, weights }, ...(typed && { typed }) };
+  const { sampleWeight: source, ...sources } = job.sources ?? {};
+  const renamed = source && { sources: { ...sources, weights: source } };
+  return { ...job, options: { ...others, weights }, ...renamed };
 }
 
 /** Reads the card from the folder of a run. @throws ERR_DATA if it has none that this version can read */

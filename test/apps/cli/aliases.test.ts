@@ -92,7 +92,7 @@ test('a custom algorithm keeps options that are named like newer flags', () =>
     };
     const plain = await parseProgram('--threads 1');
     for (const name of names.map(kebabCase)) {
-      const { typed: _, ...job } = await parseProgram(`--${name} 7 --threads 1`);
+      const { sources: _, ...job } = await parseProgram(`--${name} 7 --threads 1`);
       assert.equal(job, { ...plain, options: { [name]: 7 } }, name);
     }
     assert.equal((await parseProgram('--search epochs=1,2')).search?.space, { epochs: [1, 2] });

@@ -183,7 +183,7 @@ const valid: readonly (readonly [string, object])[] = [
 
 for (const [line, expected] of valid) {
   test(`perpetuum ${line}`, () => {
-    const { typed: _, ...found } = job(line).job as TrainJob;
+    const { sources: _, ...found } = job(line).job as TrainJob;
     assert.equal(jsonRoundTrip(found), jsonRoundTrip(expected));
   });
 }

@@ -135,6 +135,34 @@ test('a replay tunes its penalty again for another kind of penalty', async () =>
   );
 });
 
+test('costs choose the threshold of a replay again if its probabilities may differ', async () => {
+  const [name, data] = ['LogisticRegression', classify(rows.map((row) => ({ ...row, a: row.c })))];
+  const own = { C: 1, costs: { falseNegative: 3, falsePositive: 1 } };
+  const read = async (...call: Parameters<typeof fit>) =>
+    ((await fit(...call)) as unknown as P.ClassificationModel).threshold;
+  const settings = await fit(name, own, data);
+  const first = await read(name, own, data);
+  assert.is(await read(name, { settings }, data.slice(50)), first);
+  const tiny = { sampleWeight: data.map(() => 1e-4) };
+  for (const [options, call] of [[{ C: 1e-4 }], [{}, tiny]] as const) {
+    const fresh = await read(name, { ...own, ...options }, data, call);
+    assert.is.not(fresh, first);
+    assert.is(await read(name, { settings, ...options }, data, call), fresh);
+  }
+  await withFolder(async (folder) => {
+    const path = join(folder, 'rows.csv');
+    writeFileSync(path, [Object.keys(data[0]!), ...data.map(Object.values)].join('\n'));
+    const train = async (out: string, more: object) => {
+      await P.train({ model: 'logistic', data: path, out: join(folder, out), threads: 1, ...more });
+      return ((await P.load(join(folder, out))) as P.ClassificationModel).threshold;
+    };
+    const [strong, weak] = [await train('a', own), await train('b', { ...own, C: 1e-4 })];
+    assert.is.not(strong, weak);
+    assert.is(await train('c', { settings: join(folder, 'a') }), strong);
+    assert.is(await train('d', { settings: join(folder, 'c'), C: 1e-4 }), weak);
+  });
+});
+
 test('an update keeps the settings of its full training, and its guard if it replays them', async () => {
   for (const [name, options] of [
     ['GradientBoostingRegressor', quick],

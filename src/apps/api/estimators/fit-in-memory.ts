@@ -18,7 +18,7 @@ import type { AnyModel } from '../../../models/registry.ts';
 import { createTrainRequest, extractFitted, type Fitted } from '../fitted/fitted.ts';
 import { warnIfUnconverged } from '../fitted/convergence-warning.ts';
 import type { LoadedInput } from '../inputs/input-types.ts';
-import { resolveCheckpoint } from '../../../jobs/options/shared-fields.ts';
+import { resolveCheckpoint, toThresholdSpec } from '../../../jobs/options/shared-fields.ts';
 import { formatForLibrary } from '../options/option-names.ts';
 import { warnOnce } from '../options/resolve-options.ts';
 import type { ResolvedParams } from '../options/replay.ts';
@@ -144,7 +144,7 @@ export async function trainInMemory(exits: ExitStack, resolved: ResolvedFit<Load
     request,
     sources: {
       options: sources,
-      input: { ...params, ...params.table },
+      input: { ...params, ...params.table, costs: toThresholdSpec(params as object).costs },
       resolved: resolved.settings ?? {},
     },
     trials: resolved.trials,

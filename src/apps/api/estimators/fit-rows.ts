@@ -296,7 +296,7 @@ function planFit(
   const replay = applyReplay(params, listReplayable(learner, params), {
     labels,
     y: fitInput.y,
-    baseMargin: fitInput.roles?.baseMargin,
+    roles: fitInput.roles,
   });
   const [own, { validation: given, roles, ...input }] = moveWeightList(replay.params, fitInput);
   const model = keepSavedVariant(learner, params, replay.model);

@@ -7,6 +7,7 @@ import {
   createReplaySource,
   incompleteReplayWarning,
   listSettingValues,
+  selectDecision,
   selectReplayed,
 } from '../../../jobs/resolve/replay.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
@@ -18,6 +19,7 @@ import { formatForLibrary } from './option-names.ts';
 import { warnOnce } from './resolve-options.ts';
 import type { Labelling } from '../../../engine/dataset/dataset.ts';
 import { addSources, type OptionSources } from '../../../models/core/settings/sources.ts';
+import { omitUndefined } from '../../../base/optional-fields.ts';
 
 /** The options of a fit, with what its class has added. */
 export type ResolvedParams = FitOptions &
@@ -39,8 +41,12 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
   {
     labels,
     y,
-    baseMargin,
-  }: { readonly labels?: Labelling; readonly y?: unknown; readonly baseMargin?: unknown } = {},
+    roles,
+  }: {
+    readonly labels?: Labelling;
+    readonly y?: unknown;
+    readonly roles?: object | undefined;
+  } = {},
 ): { readonly params: Params; readonly model?: Model } {
   const { settings: from, table, sources = {} } = params;
   if (from === undefined) return { params };
@@ -63,7 +69,7 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
   const isOtherLabel = typeof y === 'string' && y !== (stored ?? y);
   const replayed = selectReplayed(model, source, {
     sources: isOtherLabel ? addSources(sources, ['label'], 'implied') : sources,
-    values: { ...params, label: y, baseMargin: baseMargin ?? Reflect.get(params, 'baseMargin') },
+    values: { ...params, ...omitUndefined({ ...roles }), label: y },
     isUpdate: Boolean(params.warmStart),
   });
   const task = source.settings.options['task']?.value;
@@ -76,7 +82,8 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
     );
   const replayedParams = {
     ...params,
-    ...listSettingValues(replayed.input, [...inputSettings.corpus, 'positive', 'threshold']),
+    ...listSettingValues(replayed.input, [...inputSettings.corpus, 'positive']),
+    ...selectDecision(replayed),
     ...listSettingValues(replayed.options),
     table: { ...listSettingValues(replayed.input, inputSettings.table), ...table },
     sources: addSources(sources, Object.keys(replayed.options), 'replay'),

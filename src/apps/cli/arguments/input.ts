@@ -15,6 +15,7 @@ import {
 import { listNoEffectWarnings } from './command.ts';
 import { toOptionList, pickExplicit, type Flags, type OptionGroup } from './option.ts';
 import { usageError } from './values.ts';
+import { addSources, type OptionSources } from '../../../models/core/settings/sources.ts';
 
 const { label, imageSize } = readOptions;
 
@@ -38,10 +39,10 @@ export const parseInputOptions = (flags: Flags) => createInputOptions(pickReadOp
 
 const inputNames = inputGroups.flatMap(({ options }) => options.map(({ name }) => name));
 
-/** Names of the input options that the user gave, so that the job can warn if the saved model ignores any. */
-export function listExplicitInput(flags: Flags): { readonly typed?: readonly string[] } {
-  const typed = inputNames.filter((name) => flags[name] !== undefined);
-  return typed.length === 0 ? {} : { typed };
+/** The input options that the user has written, so that the job can warn if the saved model ignores any. */
+export function listExplicitInput(flags: Flags): { readonly sources?: OptionSources } {
+  const names = inputNames.filter((name) => flags[name] !== undefined);
+  return names.length === 0 ? {} : { sources: addSources({}, names, 'user') };
 }
 
 /** Warns if input options are given without a file. --label is exempt: it may select one of several targets. */
