@@ -2,6 +2,7 @@
 import { limits } from './limits.ts';
 import { throwIfAborted } from './abort.ts';
 import { nextTurn, watchTurn } from './next-turn.ts';
+import type { Steps } from './steps.ts';
 
 /** Work runs for this long in each turn, even if other work has used up the slice. */
 const shareMinMs = 1;
@@ -52,6 +53,31 @@ export function createSlicer(signal: AbortSignal | undefined): () => Promise<voi
     if (nowMs - startMs < shareMinMs) return undefined;
     return nowMs - startSlice(startMs) < limits.timeSliceMs ? undefined : pause();
   };
+}
+
+/** For steps that have to wait for a promise in between: they call `wait`, and must be run by `run`. */
+export function createWaiter() {
+  let pending: Promise<unknown> | undefined;
+  function* runUntilBlocked<T>(steps: Steps<T>): Steps<IteratorResult<void, T>> {
+    for (pending = undefined; ; yield) {
+      const step = steps.next();
+      if (step.done === true || pending !== undefined) return step;
+    }
+  }
+  function* wait<T>(promise: Promise<T>): Steps<T> {
+    let result: T | undefined;
+    pending = promise.then((value) => (result = value));
+    yield;
+    return result!;
+  }
+  async function run<T>(steps: Steps<T>): Promise<T> {
+    for (;;) {
+      const step = await runCooperatively(runUntilBlocked(steps), undefined);
+      if (step.done === true) return step.value;
+      await pending;
+    }
+  }
+  return { wait, run };
 }
 
 /** Runs all steps. The event loop is blocked for at most `limits.timeSliceMs` plus one step. */

@@ -5,21 +5,21 @@ import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { isIdName, isTimeName } from '../../data/table/names.ts';
 import type { FeatureColumn } from '../../engine/dataset/schema.ts';
-import {
-  isWorseThanRandomSplit,
-  countTimeSteps,
-  hasGroupLeakage,
-} from '../../models/metrics/dependent-rows.ts';
+import { isWorseThanRandomSplit, countTimeSteps } from '../../models/metrics/dependent-rows.ts';
 import type { Report } from '../../models/metrics/report.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Model, Session, TrainRequest } from '../../models/core/model.ts';
-import { countOverlap, hashRows } from '../../models/core/holdout/duplicate-rows.ts';
+import { countOverlap, hashRowsOnThreads } from '../../models/core/holdout/duplicate-rows.ts';
 import { areSignificant } from '../../models/splits/equal-keys.ts';
-import { readCategories, type Grouping } from './row-groups.ts';
+import { findLeakingColumn } from '../../models/core/holdout/leaking-groups.ts';
+import {
+  readCategories,
+  toColumnRange,
+  type Grouping,
+} from '../../models/core/holdout/row-groups.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
 import { evaluateHoldout } from './holdout.ts';
 import type { HarderSplitResult } from './holdout-types.ts';
-import { readTrueLabels } from '../../models/core/prepare/read-labels.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 
 type HarderSplit = {
@@ -52,17 +52,21 @@ function listTimeSplits(arena: Arena, data: Samples): HarderSplit[] {
 }
 
 /** Finds the first column whose categories predict the label. For an id column, a weak prediction is enough. */
-function findGroupSplit(arena: Arena, data: Samples): HarderSplit | undefined {
-  const labels = readTrueLabels(arena, data);
-  for (const feature of listFeatures(data)) {
-    if (feature.kind !== 'category' && feature.kind !== 'code') continue;
-    const groups = readCategories(arena, data, feature);
-    const { name: column } = feature;
-    if (!hasGroupLeakage(groups, labels, isIdName(column) ? 'identifier' : 'category')) continue;
-    const describe = (report: Report): HarderSplitResult => ({ by: 'group', column, report });
-    return { attributes: { groups }, grouping: feature, describe };
-  }
-  return undefined;
+async function findGroupSplit(session: Session, data: Samples): Promise<HarderSplit | undefined> {
+  const features = listFeatures(data).filter(
+    (one) => one.kind === 'category' || one.kind === 'code',
+  );
+  const columns = features.map((one) => ({
+    ...toColumnRange(one),
+    isIdentifier: isIdName(one.name),
+  }));
+  const grouping = features[await findLeakingColumn(session, data, columns)];
+  if (grouping === undefined) return undefined;
+  return {
+    attributes: { groups: readCategories(session.host.arena, data, grouping) },
+    grouping,
+    describe: (report) => ({ by: 'group', column: grouping.name, report }),
+  };
 }
 
 /** Number of test rows that are also in the training set; undefined if they are few, or equal by chance. */
@@ -72,8 +76,8 @@ export async function countLeakedRows(
   test: Samples,
 ): Promise<number | undefined> {
   if (train.labels === 'none' || train.storage !== test.storage) return undefined;
-  const { host, world } = session;
-  const hash = (data: Samples) => runCooperatively(hashRows(host.arena, data), undefined);
+  const { world } = session;
+  const hash = (data: Samples) => hashRowsOnThreads(session, data);
   const hashed = [await hash(test), await hash(train)] as const;
   const sharded =
     world.size > 1 ? await import('#node-lazy/models/core/evaluate/evaluate-hosts') : undefined;
@@ -117,7 +121,7 @@ export async function evaluateHarderSplits(
   const { data } = trial.request;
   if (data.labels === 'none' || data.times || data.groups) return undefined;
   const { arena } = session.host;
-  for (const split of [findGroupSplit(arena, data), ...listTimeSplits(arena, data)]) {
+  for (const split of [await findGroupSplit(session, data), ...listTimeSplits(arena, data)]) {
     const worse = split && (await evaluateSplit(session, trial, split));
     if (worse !== undefined) return worse;
   }

@@ -12,7 +12,11 @@ import type { FeatureColumn } from '../../engine/dataset/schema.ts';
 import { formatCount } from '../../models/metrics/format.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
-import { readCategories, selectCellView, visitCells } from '../evaluate/row-groups.ts';
+import {
+  readCategories,
+  selectCellView,
+  visitCells,
+} from '../../models/core/holdout/row-groups.ts';
 import { readLabels } from '../../models/core/prepare/read-labels.ts';
 import { forEachInSteps, STEP_NUMBERS, type Steps } from '../../base/steps.ts';
 import { sliceSamples } from '../../engine/dataset/rows/slice.ts';

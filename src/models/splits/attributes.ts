@@ -25,6 +25,13 @@ export type RowCells = {
   readLabels(): Steps<ArrayLike<number>>;
 };
 
+/** What decides the order of the rows (row-order.ts): for each a stratum below `strataCount`, and a random key. */
+export type RowOrder = {
+  readonly keys: Uint32Array;
+  readonly strata: Int32Array | undefined;
+  readonly strataCount: number;
+};
+
 /** Attributes of the rows besides their features. */
 export type RowAttributes = {
   readonly rows: number;
@@ -39,6 +46,8 @@ export type RowAttributes = {
   readonly areCopies?: true | undefined;
   /** Set if this host has only some of the `rows`. Labels, which are then numbers, groups, times and splits list only these. */
   readonly shard?: RowShard | undefined;
+  /** Returns the position of each row, if other threads can find it. */
+  readonly order?: ((order: RowOrder) => Steps<Int32Array>) | undefined;
 };
 
 export const findShard = ({ rows, shard }: RowAttributes): RowShard =>
@@ -49,12 +58,13 @@ export type Split = { readonly train: Int32Array; readonly holdout: Int32Array }
 
 /** The attributes of some rows, without their cells. */
 export function selectAttributes(
-  { labels, groups, times, areCopies }: RowAttributes,
+  { labels, groups, times, areCopies, order }: RowAttributes,
   indices: Int32Array,
 ): RowAttributes {
   return {
     rows: indices.length,
     areCopies,
+    ...(order && { order }),
     labels:
       isInt32Array(labels) || isFloat32Array(labels)
         ? labels.slice(0, indices.length).map((_, i) => labels[indices[i]!]!)
@@ -82,27 +92,41 @@ export const filterRows = (rows: number, holds: (row: number) => boolean): Int32
 /** Labels that are mostly distinct are no classes. */
 export const areClasses = (distinct: number, rows: number): boolean => distinct <= rows / 2;
 
-/** Divides `order` into the rows of each class; without classes, into one stratum. `rows`: those of all hosts. */
-export function* listStrata(
+/** The stratum of each row: the rank of its class's text. One stratum without classes. `rows`: those of all hosts. */
+export function* rankClasses(
   labels: RowAttributes['labels'],
-  order: Int32Array,
-  rows = labels?.length ?? 0,
-): Steps<readonly Int32Array[]> {
-  if (labels === undefined) return [order];
+  rows: number,
+): Steps<Pick<RowOrder, 'strata' | 'strataCount'>> {
+  const single = { strata: undefined, strataCount: 1 };
+  if (labels === undefined) return single;
   const distinct = new Map<unknown, number>();
   const [codes, stepRows] = [new Int32Array(labels.length), STEP_NUMBERS / 4];
   for (let row = 0; row < codes.length; row++) {
     codes[row] = distinct.get(labels[row]) ?? distinct.set(labels[row], distinct.size).size - 1;
-    if (!areClasses(distinct.size, rows)) return [order];
+    if (!areClasses(distinct.size, rows)) return single;
     if (row % stepRows === stepRows - 1) yield;
   }
   // Labels with the same text, such as 1 and '1', are one class.
   const texts = Array.from(distinct.keys(), String);
   const ranks = new Map([...new Set(texts)].sort().map((text, rank) => [text, rank]));
   const byCode = Int32Array.from(texts, (text) => ranks.get(text)!);
-  const [ordered, sizes] = [new Int32Array(order.length), new Int32Array(ranks.size)];
+  yield* forEachRange(codes.length, 1, (first, last) => {
+    for (let row = first; row < last; row++) codes[row] = byCode[codes[row]!]!;
+  });
+  return { strata: codes, strataCount: ranks.size };
+}
+
+/** Divides `order` into the rows of each class; without classes, into one stratum. `rows`: those of all hosts. */
+export function* listStrata(
+  labels: RowAttributes['labels'],
+  order: Int32Array,
+  rows = labels?.length ?? 0,
+): Steps<readonly Int32Array[]> {
+  const { strata: ranks, strataCount } = yield* rankClasses(labels, rows);
+  if (ranks === undefined) return [order];
+  const [ordered, sizes] = [new Int32Array(order.length), new Int32Array(strataCount)];
   yield* forEachRange(order.length, 4, (first, last) => {
-    for (let i = first; i < last; i++) sizes[(ordered[i] = byCode[codes[order[i]!]!]!)]! += 1;
+    for (let i = first; i < last; i++) sizes[(ordered[i] = ranks[order[i]!]!)]! += 1;
   });
   const strata = Array.from(sizes, (size) => new Int32Array(size));
   sizes.fill(0);

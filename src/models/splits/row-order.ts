@@ -5,7 +5,14 @@ import { listIndices } from '../../base/lists.ts';
 import { createPrng, skipDraws } from '../../base/prng.ts';
 import type { Range } from '../../base/ranges.ts';
 import { forEachRange, type Steps } from '../../base/steps.ts';
-import { areClasses, findShard, listStrata, type RowAttributes } from './attributes.ts';
+import {
+  areClasses,
+  findShard,
+  listStrata,
+  rankClasses,
+  type RowAttributes,
+  type RowOrder,
+} from './attributes.ts';
 import { countDistinct, cutBuckets, numberItems } from './peers.ts';
 
 type KeyedRows = Pick<RowAttributes, 'labels'> & { readonly keys: Uint32Array };
@@ -95,12 +102,48 @@ function* findLocalPositions({ keys, labels }: KeyedRows, rows: number): Steps<I
   return positions;
 }
 
+/** The keys whose leading `bits` bits are `index`. `bits` is at least 1. */
+type KeyRange = Readonly<Record<'bits' | 'index', number>>;
+
+/** Writes the positions of the rows whose keys are in a range. Other threads can do the other ranges at the same time. */
+export function* placeKeyRange(
+  { keys, strata, strataCount }: RowOrder,
+  { bits, index }: KeyRange,
+  positions: Int32Array,
+): Steps {
+  // Without branches, which would be unpredictable.
+  const [next, sizes] = [new Int32Array(strataCount), new Int32Array(strataCount)];
+  let size = 0;
+  for (let row = 0; row < keys.length; row++) {
+    const range = keys[row]! >>> (32 - bits);
+    const stratum = strata?.[row] ?? 0;
+    sizes[stratum]! += 1;
+    next[stratum]! += Number(range < index);
+    size += Number(range === index);
+  }
+  for (let stratum = 0, before = 0; stratum < strataCount; before += sizes[stratum++]!)
+    next[stratum]! += before;
+  const [own, ownKeys] = [new Int32Array(size), new Uint32Array(size)];
+  for (let row = 0, i = 0; i < size; row++) {
+    own[i] = row;
+    ownKeys[i] = keys[row]! << bits;
+    i += Number(keys[row]! >>> (32 - bits) === index);
+  }
+  const sorted = yield* sortByKey(ownKeys);
+  for (let i = 0; i < size; i++) {
+    const row = own[sorted[i]!]!;
+    positions[row] = next[strata?.[row] ?? 0]!++;
+  }
+}
+
 type Labels = Int32Array | Float32Array;
 
 /** The position of each of this host's rows among all rows. */
 export function* findPositions(attributes: RowAttributes, seed: number): Steps<Int32Array> {
   const [{ peers, own }, { rows }] = [findShard(attributes), attributes];
   const keys = drawKeys(seed, own);
+  if (attributes.order)
+    return yield* attributes.order({ keys, ...(yield* rankClasses(attributes.labels, rows)) });
   if (peers.hosts === 1)
     return yield* findLocalPositions({ keys, labels: attributes.labels }, rows);
   const given = attributes.labels as Labels | undefined;

@@ -6,7 +6,8 @@ import type { RowAttributes, Split } from '../../splits/attributes.ts';
 import type { LooseModel, Session, TrainRequest } from '../model.ts';
 import { countSharePartitions } from '../parallel/partition-count.ts';
 import { takeSubsetOnThreads } from './subset.ts';
-import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { createWaiter } from '../../../base/run-cooperatively.ts';
+import { createRowOrderer } from './order-rows.ts';
 
 export type CreateSplits = (attributes: RowAttributes) => Steps<readonly Split[]>;
 
@@ -31,8 +32,12 @@ export async function openDivision<Data extends Dataset>(
   const { data, options, partitions: given, policy } = request;
   if (world.size === 1 || model.whole === true) {
     const { facts } = describe(data);
+    const order = createRowOrderer(session, data, facts.rows);
     return {
-      split: (create) => runCooperatively(create(facts), undefined),
+      split(create) {
+        const { wait, run } = createWaiter();
+        return run(create({ ...facts, order: order && ((rows) => wait(order(rows))) }));
+      },
       take: (indices) => takeSubsetOnThreads(session, data, indices),
     };
   }

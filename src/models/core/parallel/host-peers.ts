@@ -1,19 +1,16 @@
 // Connects pure steps, those of the splitter and of metrics, to the other hosts.
 import { deserialize, serialize } from 'node:v8';
 import { collective, passAlong, type Communicator } from '../../../base/collective.ts';
-import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { createWaiter } from '../../../base/run-cooperatively.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import type { World } from '../../../base/world.ts';
 import type { Peers } from '../../splits/peers.ts';
 
 /** Steps that use `peers` must be run by `run`, which waits for the other hosts in between. */
 export function createHostPeers(world: World, comm: Communicator) {
-  let pending: Promise<unknown> | undefined;
+  const { wait, run } = createWaiter();
   function* receive<T>(messages: Promise<readonly Uint8Array[]>): Steps<readonly T[]> {
-    let values: readonly T[] = [];
-    pending = messages.then((all) => (values = all.map((bytes) => deserialize(bytes) as T)));
-    yield;
-    return values;
+    return yield* wait(messages.then((all) => all.map((bytes) => deserialize(bytes) as T)));
   }
   const peers: Peers = {
     hosts: world.size,
@@ -21,28 +18,15 @@ export function createHostPeers(world: World, comm: Communicator) {
     gather: (value) => receive(comm.gather(serialize(value))),
     allToAll: (values) => receive(comm.allToAll(values.map((value) => serialize(value)))),
     *passAlong<T>(initial: T, update: (state: T) => Steps) {
-      pending = passAlong(world, (received) => {
+      const passing = passAlong(world, (received) => {
         // The state is changed in place, and hosts of one process may share a message.
         const state = received ? (deserialize(new Uint8Array(received)) as T) : initial;
         runToCompletion(update(state));
         return serialize(state);
       });
-      yield;
+      yield* wait(passing);
     },
   };
-  function* runUntilBlocked<T>(steps: Steps<T>): Steps<IteratorResult<void, T>> {
-    for (pending = undefined; ; yield) {
-      const step = steps.next();
-      if (step.done === true || pending !== undefined) return step;
-    }
-  }
-  async function run<T>(steps: Steps<T>): Promise<T> {
-    for (;;) {
-      const step = await runCooperatively(runUntilBlocked(steps), undefined);
-      if (step.done === true) return step.value;
-      await pending;
-    }
-  }
   return { peers, run };
 }
 
