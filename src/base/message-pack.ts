@@ -5,23 +5,23 @@
 //   extension 1   u8 number of the type, then the bytes of the array
 //   extension 2   u8 0 Map, 1 Set, 2 BigInt, 3 object with a field `__proto__`, then its entries or its text as MessagePack
 import { Decoder, Encoder, ExtensionCodec, type ExtensionCodecType } from '@msgpack/msgpack';
-import { isArrayBuffer, isMap, isSet, isUint8Array, readArrayTag } from './built-ins.ts';
+import {
+  findViewType,
+  isArrayBuffer,
+  isMap,
+  isSet,
+  isUint8Array,
+  readArrayTag,
+} from './built-ins.ts';
 import { SystemError } from './errors.ts';
 
-/** Uint8Array is not in the list: it is sent as bytes, and arrives as a Uint8Array. */
-const arrays = [
-  Float32Array,
-  Float64Array,
-  Int32Array,
-  Uint32Array,
-  Int16Array,
-  Uint16Array,
-  Int8Array,
-  Uint8ClampedArray,
-  BigInt64Array,
-  BigUint64Array,
-] as const;
-const buffer = arrays.length;
+/** By their numbers. Uint8Array is not in the list: it is sent as bytes, and arrives as a Uint8Array. */
+const types = [
+  ...['Float32Array', 'Float64Array', 'Int32Array', 'Uint32Array', 'Int16Array', 'Uint16Array'],
+  ...['Int8Array', 'Uint8ClampedArray', 'BigInt64Array', 'BigUint64Array', 'ArrayBuffer'],
+  ...['Float16Array', 'DataView'],
+];
+const buffer = types.indexOf('ArrayBuffer');
 
 /** The decoder refuses this key, but a column or a class may have it as its name. */
 const hasProtoField = (value: unknown) => Object.hasOwn(value as object, '__proto__');
@@ -53,16 +53,15 @@ codec.register({
   encode(value) {
     if (isArrayBuffer(value)) return tagged(buffer, new Uint8Array(value));
     if (!ArrayBuffer.isView(value) || isUint8Array(value)) return null;
-    const name = readArrayTag(value);
-    const type = arrays.findIndex((each) => each.name === name);
+    const type = types.indexOf(readArrayTag(value)!);
     if (type < 0) return null;
     return tagged(type, new Uint8Array(value.buffer, value.byteOffset, value.byteLength));
   },
   decode(data) {
     // The `slice` of a Buffer would not copy.
     const bytes = new Uint8Array(data.subarray(1)).buffer;
-    const type = arrays[data[0] ?? buffer];
-    return type === undefined ? bytes : new type(bytes);
+    const name = types[data[0] ?? buffer] ?? 'ArrayBuffer';
+    return name === 'ArrayBuffer' ? bytes : new (findViewType(name))(bytes);
   },
 });
 

@@ -4,6 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../src/base/errors.ts';
 import { decodeHeader, encodeHeader } from '../../src/engine/transport/frame.ts';
+import { fromJson, toJson } from '../../src/jobs/checkpoint/snapshot-codec.ts';
 import { cloneValue, createValueDecoder, createValueEncoder } from '../../src/base/message-pack.ts';
 
 const onThreads = (value: unknown) =>
@@ -77,6 +78,21 @@ for (const [name, value] of [
 test('values of another realm keep their types', () => {
   const value: unknown = runInNewContext('({ weights: Float32Array.of(1.5), empty: {} })');
   assert.equal(cloneValue(value), { weights: Float32Array.of(1.5), empty: {} });
+});
+
+test('values: a Float16Array and a DataView keep their types, in a message and in a checkpoint', () => {
+  // Node.js has Float16Array from version 24 on.
+  globalThis.Float16Array ??= class extends Uint16Array {
+    get [Symbol.toStringTag]() {
+      return 'Float16Array';
+    }
+  };
+  for (const value of [Float16Array.of(1, 2, 3), new DataView(Uint8Array.of(7, 8).buffer)]) {
+    for (const copy of [onThreads(value), onHosts(value), fromJson(toJson(value))]) {
+      assert.is(copy.constructor, value.constructor);
+      assert.equal(new Uint8Array(copy.buffer), new Uint8Array(value.buffer));
+    }
+  }
 });
 
 test.run();

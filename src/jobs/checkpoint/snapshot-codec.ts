@@ -3,7 +3,7 @@
 //   u32 length of the head · head, JSON: { clock, partitions, hosts, pass, random, state, parts: { name: bytes } } · the parts
 //
 // What JSON lacks is written as { "$": … }: infinities, −0, typed arrays, Map, Set, and an object that occurs again.
-import { isFloat64Array, isMap, isSet, readArrayTag } from '../../base/built-ins.ts';
+import { findViewType, isFloat64Array, isMap, isSet, readArrayTag } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { Plain } from '../../engine/program/pass-state.ts';
@@ -25,19 +25,6 @@ const special = new Map<string, number | undefined>([
 ]);
 
 const formatSpecial = (value: number | undefined) => (Object.is(value, -0) ? '-0' : String(value));
-
-const arrayTypes = [
-  Float32Array,
-  Int32Array,
-  Uint32Array,
-  Int16Array,
-  Uint16Array,
-  Int8Array,
-  Uint8Array,
-  Uint8ClampedArray,
-  BigInt64Array,
-  BigUint64Array,
-];
 
 /** `seen`: the number of each object so far, in the order in which `fromJson` creates them. */
 function encode(value: Plain, seen: Map<object, number>): Json {
@@ -88,8 +75,10 @@ function decode(json: Json, seen: Plain[]): Plain {
     for (let i = 0; i < flat.length; i += 2) map.set(flat[i], flat[i + 1]);
     return map;
   }
-  const type = arrayTypes.find(({ name }) => name === tag);
-  if (type) return list(new type(new Uint8Array(Buffer.from(of as string, 'base64')).buffer));
+  if (typeof tag === 'string' && typeof of === 'string') {
+    const { buffer } = new Uint8Array(Buffer.from(of, 'base64'));
+    return list(new (findViewType(tag))(buffer) as Plain);
+  }
   if (tag !== undefined && tag !== 'Object') return special.get(tag as string);
   const object = list({});
   const fields = Object.entries((tag === undefined ? json : of) as JsonObject);
