@@ -22,6 +22,8 @@ import { createZoneShift } from './zones.ts';
 /** The number in a text; NaN for any other text. */
 export type CellParser = (text: string) => number;
 
+export const isInfinite = (text: string): boolean => /^[+-]?inf(inity)?$/i.test(text);
+
 function createNumberParser({
   decimal = '.',
   unit,
@@ -78,7 +80,10 @@ export function createCellParser(
   }
   if (kind === 'number' || kind === 'date') {
     const parse = (kind === 'number' ? createNumberParser : createDateParser)(form);
-    return (text) => (hasOtherSign(text, form.sign) ? NaN : parse(toAscii(text)));
+    return (text) => {
+      if (column.thresholds && isInfinite(text)) return text[0] === '-' ? -Infinity : Infinity;
+      return hasOtherSign(text, form.sign) ? NaN : parse(toAscii(text));
+    };
   }
   const { categories } = column as { readonly categories?: readonly string[] };
   const values = categories ? indexCategories(categories) : booleanWords;

@@ -4,6 +4,7 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { upTo } from '../../base/lists.ts';
 import { describeLostDigits, fitOffset, losesDigits, sampleColumn } from '../offsets/fit.ts';
+import { getThresholds } from '../cells/thresholds.ts';
 import { listOffsets } from '../offsets/saved.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { SamplesOptions } from './sample-options.ts';
@@ -11,9 +12,19 @@ import type { SamplesOptions } from './sample-options.ts';
 export const subtractsOffsets = ({ format }: Probe): boolean =>
   format === 'csv' || format === 'libsvm';
 
-/** @throws ERR_DATA if the model has offsets, and this file's reader cannot subtract them */
+/** @throws ERR_DATA if the model has offsets or thresholds, and this file's reader cannot apply them */
 export function checkOffsetFormat(probe: Probe, { like }: SamplesOptions): void {
   const { path, format } = probe;
+  const schema = like?.schema;
+  const isRounded = schema?.features.some((feature) => getThresholds(feature)?.length);
+  if (
+    format === 'mtx'
+      ? (schema?.absentIsMissing ?? isRounded)
+      : isRounded && !subtractsOffsets(probe)
+  ) {
+    const rule = `${path}: this imported model cannot read ${format} as its library does`;
+    throw new SystemError('ERR_DATA', `${rule}: write the rows as CSV or libsvm`);
+  }
   const [first] = like === undefined ? [] : listOffsets(like);
   if (first === undefined || subtractsOffsets(probe)) return;
   const rule = `${path}: the model has a column near ${first.offset}, which needs more than 32 bits`;

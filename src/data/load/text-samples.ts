@@ -11,6 +11,8 @@ import { planSampleStorage } from './size-preview.ts';
 import type { Session } from './session.ts';
 import { selectLocalRows, parseShare } from './shares.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
+import { needsFilledRows } from '../../engine/dataset/rows/absent.ts';
+import { getThresholds, hasThresholds } from '../cells/thresholds.ts';
 import {
   EMPTY_LINES,
   QUERIES,
@@ -57,6 +59,9 @@ export const toSampleBlock = ({
 export function requireStorage(path: string, sparse: boolean, options: SamplesOptions): void {
   const { like } = options;
   if (like === undefined || sparse === (like.storage === 'csr')) return;
+  // The file of an imported model does not tell what it was trained on.
+  const isImported = like.schema?.absentIsMissing ?? hasThresholds(like.schema);
+  if (sparse && isImported && !needsFilledRows(options)) return;
   const words = sparse ? ['dense', 'sparse'] : ['sparse', 'dense'];
   const rule = `${path}: the training data is ${words[0]}, this file is ${words[1]}`;
   throw new SystemError('ERR_DATA', `${rule}; convert it to the format of the training data`);
@@ -110,6 +115,9 @@ async function readLibsvm(
     kind: 'libsvm' as const,
     ...allocateIndexOffsets(initialSession.arena, offsets),
     coarse: coarse && listCoarseIndices(coarse, offsets),
+    thresholds: like?.schema?.features.flatMap((feature) =>
+      getThresholds(feature)?.length ? [[feature.to, getThresholds(feature)!] as const] : [],
+    ),
     base: like === undefined ? (-1 as const) : like.base === 0 ? (0 as const) : (1 as const),
     columns: isTraining ? limits.columnsMax + 1 : like!.columns,
     labels,
@@ -139,6 +147,7 @@ async function readLibsvm(
   return {
     ...sampleDefaults,
     ...describeExactColumns(offsets, base, coarse),
+    ...(like?.schema?.absentIsMissing && { absentIsMissing: true }),
     format: 'libsvm',
     rowCounts: parsed.rowCounts,
     storage: 'csr',

@@ -17,6 +17,7 @@ import type { ParseRules, TripleRules } from './rules.ts';
 import { storeNumbers, writeToSpill } from './steps.ts';
 import { callParseKernel, copyToArena, type LoaderThread } from './thread.ts';
 import { storeLibsvmRemainders } from './libsvm-remainders.ts';
+import { roundLibsvmEntries } from './round-cells.ts';
 import { runParser } from './lines.ts';
 import { upTo } from '../../base/lists.ts';
 import { areOnes, borrowOnes, pointToOnes } from '../../engine/dataset/shared-ones.ts';
@@ -199,6 +200,7 @@ export function parseLines(lines: LineBatch, rules: Parameters<typeof runParser>
   const state = readKernelState(thread);
   const rows =
     rules.kind === 'triples' ? normalizeTriples(thread, rules, output, state.rows) : state.rows;
+  if (rules.kind === 'libsvm' && rules.thresholds?.length) roundLibsvmEntries(lines, rules, output);
   done.mirrored += rows - state.rows;
   if (rules.kind === 'csv') done.bytesOnly &&= state.bytesOnly;
   if (KINDS_WITH_FLAGS.includes(rules.kind)) done.notes |= state.notes;

@@ -9,15 +9,22 @@ export function readEntries(line: string): ReadonlyMap<number, number> {
   return new Map(Array.from(pairs, ([, index, value]) => [Number(index), Number(value)]));
 }
 
+/** The lines that are rows. */
+export const splitSampleLines = ({ thread: { bytes, scratch }, begin, end }: LineBatch) =>
+  bytes
+    .toString('latin1', begin - scratch, end - scratch)
+    .split('\n')
+    .filter((line) => !/^[ \t]*(#|\r*$)/.test(line));
+
 export function storeLibsvmRemainders(
-  { thread: { arena, bytes, scratch }, begin, end }: LineBatch,
+  lines: LineBatch,
   coarse: NonNullable<LibsvmRules['coarse']>,
   rows: number,
 ) {
-  const lines = bytes.toString('latin1', begin - scratch, end - scratch).split('\n');
+  const { arena } = lines.thread;
   const width = coarse.length;
   const at = arena.allocate(4 * rows * width);
-  const samples = lines.filter((line) => !/^[ \t]*(#|\r*$)/.test(line));
+  const samples = splitSampleLines(lines);
   for (let row = 0; row < rows; row++) {
     const entries = readEntries(samples[row]!);
     coarse.forEach(({ index, offset }, i) => {

@@ -1,5 +1,6 @@
 // Rules by which a parser reads a text: plain data, sent with each chunk (tasks.ts).
 import type { Labelling } from '../../engine/dataset/dataset.ts';
+import type { NumberColumn, Schema } from '../../engine/dataset/schema.ts';
 import type { OnesPool } from '../../engine/dataset/shared-ones.ts';
 import type { BagShape, Shift, CsvShape, RatingsShape } from '../probe/shapes.ts';
 
@@ -17,6 +18,8 @@ export type LibsvmRules = {
   readonly offsets: number;
   /** The indices whose remainders are kept, with their offsets. */
   readonly coarse?: readonly Readonly<Record<'index' | 'offset', number>>[] | undefined;
+  /** The columns that are rounded by thresholds: see round-cells.ts. */
+  readonly thresholds?: readonly (readonly [column: number, readonly number[]])[] | undefined;
   /** If given, blocks whose values are all 1 do not store them. */
   readonly ones?: OnesPool | undefined;
 };
@@ -182,6 +185,12 @@ export type TableRules = ColumnRules &
     readonly exactCount: number;
     /** The ascending output columns whose remainders are kept (engine/dataset/rows/remainders.ts). */
     readonly remainderColumns?: readonly number[] | undefined;
+    /** The fields that are rounded by the thresholds of their features: see round-cells.ts. */
+    readonly rounded?: readonly {
+      readonly field: number;
+      readonly feature: NumberColumn;
+      readonly locale: Pick<Schema, 'decimal' | 'dayFirst'>;
+    }[];
   };
 export type ParseRules =
   | LibsvmRules

@@ -16,6 +16,7 @@ import type { TableRules, WordsRules } from './rules.ts';
 import { storeBlock } from './chunk.ts';
 import type { StagedBatch, TablePass } from './feed.ts';
 import { readScratchText, recordSkipped, runKernel } from './kernel.ts';
+import { createCellRounder } from './round-cells.ts';
 import { callParseKernel, type LoaderThread } from './thread.ts';
 import { MAX_STRAYS, STRAY_LENGTH } from '../cells/unreadable.ts';
 
@@ -158,10 +159,14 @@ function encodeBatch(batch: StagedBatch, rules: TableRules): void {
 export function createEncodingPass(rules: TableRules): TablePass {
   const [{ records, stride }, { exactCount }] = [rules, chooseExactRange(rules)];
   const outputBytes = 24 + 8 * exactCount + (stride === 0 ? 16 * records : 4 * stride);
+  const roundCells = createCellRounder(rules);
   return {
     rowBytes: countWorkBytes(records) + outputBytes,
     wordFactor: 8,
-    run: (batch) => encodeBatch(batch, rules),
+    run(batch) {
+      roundCells(batch);
+      encodeBatch(batch, rules);
+    },
   };
 }
 

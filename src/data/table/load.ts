@@ -49,6 +49,8 @@ import { createOnesPool } from '../../engine/dataset/shared-ones.ts';
 import type { FieldMapping } from './field-mapping.ts';
 import { listTidyNotes } from '../tidy/findings.ts';
 import { profileAllRows, planUsedRows } from './skipped-rows.ts';
+import { hasThresholds } from '../cells/thresholds.ts';
+import { fieldNeed } from '../parse/needs.ts';
 import { addStrays, checkUnreadable } from './strays.ts';
 
 /** Fills missing cells with the mean of their column. In columns without a mean the cells stay missing. */
@@ -117,12 +119,21 @@ export async function planRows(
   const finite = new Uint8Array(fields);
   for (const { feature, field, needed } of placing.features)
     if (feature.kind === 'number' && !feature.part && !needed) finite[field] = 1;
+  const needs = listFieldNeeds(fields, cells);
+  const { decimal, dayFirst } = placing.locale;
+  const rounded = placing.features.flatMap(({ feature, field }) =>
+    feature.kind === 'number' && feature.thresholds && needs[field]! & fieldNeed.numbers
+      ? { field, feature, locale: { decimal, dayFirst } }
+      : [],
+  );
+  for (const { field } of rounded) needs[field]! |= fieldNeed.exact;
   const planRules = {
+    rounded,
     ...(rows.gaps !== 'plain' && { finite }),
     records: assignRecords(fields, placing).count,
     plan: allocateIntegers(session.arena, cells),
     known: await session.ask(buildKnownTask(fields, placing)),
-    needs: listFieldNeeds(fields, cells),
+    needs,
     codes: [
       ...placing.codes.flatMap(listCodeSpellings),
       ...(placing.noLabels?.values() ?? []),
@@ -151,7 +162,7 @@ async function createRowPlans(
   const exactCount = schema.targets?.length ?? Number(mapping.label?.kind === 'number');
   const remainderColumns = listRemainderColumns(schema, options);
   const isTyped = probes.some((probe) => probe.typed ?? asCsvShape(probe).stored);
-  if (plain !== undefined && (isTyped || remainderColumns)) {
+  if (plain !== undefined && (isTyped || remainderColumns || hasThresholds(schema))) {
     const rows = {
       columns,
       stride,

@@ -2,6 +2,7 @@
 // means the same alone in a file, among other rows, and passed in by a program.
 import { splitAmount } from '../cells/amounts.ts';
 import { parseBoolean } from '../cells/categories.ts';
+import { isInfinite } from '../cells/parser.ts';
 import { toAscii } from '../cells/to-ascii.ts';
 import type { ColumnStats } from './column-stats.ts';
 import { formatColumnName } from './names.ts';
@@ -46,6 +47,7 @@ function hasNoNumbers(
   const isValue = (text: string) =>
     splitAmount(toAscii(text)) !== undefined ||
     !Number.isNaN(parseBoolean(text)) ||
+    (feature.thresholds !== undefined && isInfinite(text)) ||
     isKnownMissing(feature, text);
   return (
     rows > missing &&

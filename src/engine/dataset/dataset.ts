@@ -186,6 +186,8 @@ export type Samples = LabelScaling & {
   readonly columnOffsets?: readonly ColumnOffset[];
   /** The columns whose blocks keep what rounding to f32 has taken (rows/remainders.ts); −1 for one that was removed. */
   readonly remainderColumns?: readonly number[];
+  /** The entries that sparse rows lack are missing values: see rows/absent.ts. */
+  readonly absentIsMissing?: true;
   /** What a solver's copy has subtracted from some columns after they were rounded to float32. */
   readonly shifts?: readonly (readonly [column: number, shift: number])[];
   /** For a training set: the predicted column, and the reason for its choice. */

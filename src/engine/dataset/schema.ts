@@ -91,6 +91,8 @@ export type NumberColumn = FeatureBase & {
   /** Subtracted from each value before it is rounded to 32 bits (../offsets). `mean` is that of the differences. */
   readonly offset?: number;
   readonly mean?: number;
+  /** Imported trees compare the column in float64 with these ascending numbers, and take infinite values: see data/cells/thresholds.ts. */
+  readonly thresholds?: readonly number[];
   /** An imported model has no mean, and cannot take NaN either: a missing cell is an error. */
   readonly unimputed?: true;
   readonly form?: CellFormat;
@@ -175,6 +177,8 @@ export type Schema = {
   readonly named: boolean;
   /** The names come from another library, which may have changed them: see rewritten-names.ts. */
   readonly rewritten?: true;
+  /** An entry that a sparse row lacks is a missing value, as in XGBoost, and not 0. */
+  readonly absentIsMissing?: true;
   /** Typed values are read as data/cells/logical-types.ts maps them. Older models keep the reading of each source. */
   readonly logicalTypes?: true;
   /** The features list their `strays`. Older models take any unreadable cell as missing. */

@@ -5,6 +5,7 @@ import { findCellConverter } from '../../data/cells/typed-values.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { findCategory, indexCategories } from '../../data/cells/categories.ts';
 import { createCellParser, type CellParser } from '../../data/cells/parser.ts';
+import { createRounder } from '../../data/cells/thresholds.ts';
 import { trimInvisible } from '../../data/cells/to-ascii.ts';
 import { resolveDate } from '../../data/cells/zones.ts';
 import { isMissing } from '../../data/missing.ts';
@@ -59,7 +60,8 @@ function createNumberWriter(
 ): CellWriter {
   const { kind, name, to, missing, part } = feature;
   const mean = ('mean' in feature ? feature.mean : undefined) ?? NaN;
-  const { offset } = feature as NumberColumn;
+  const { offset, thresholds } = feature as NumberColumn;
+  const round = thresholds && createRounder(thresholds);
   const read = createCellParser(feature, schema);
   const other =
     part?.of === 'days' && schema.features.find((candidate) => candidate.name === part.since);
@@ -83,6 +85,7 @@ function createNumberWriter(
       value = parseCell(cell, read) - (other ? parseCell(since, readSince) : 0);
     }
     if (offset !== undefined) value = subtractOffset(value, offset, toText(cell));
+    if (round) value = round(cell === Infinity || cell === -Infinity ? cell : value);
     const isFilled = !Number.isNaN(value);
     if (!isFilled) checkMissing(cell);
     if (!isFilled && 'unimputed' in feature)

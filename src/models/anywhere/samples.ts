@@ -3,6 +3,7 @@ import { configError, SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { formatDay } from '../../base/format-day.ts';
 import { softmax } from '../../base/softmax.ts';
+import { getRounders } from '../../data/cells/thresholds.ts';
 import { findWeightColumn } from '../../data/preprocessing.ts';
 import { nameByPosition, predictsDates, type Schema } from '../../engine/dataset/schema.ts';
 import { createTensorLookup, type Tensors } from '../store/tensors.ts';
@@ -67,6 +68,9 @@ function createReader(
       throw configError(rule, row);
     }
     const numbers = Array.from(row);
+    getRounders(schema)?.forEach((roundCell, j) => {
+      if (typeof numbers[j] === 'number') numbers[j] = roundCell!(numbers[j]);
+    });
     const invalid = numbers.findIndex(
       (x) => !Number.isFinite(x) && !(allowsNaN && Number.isNaN(x)),
     );

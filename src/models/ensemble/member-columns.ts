@@ -8,6 +8,14 @@
 // The work follows the nonzero values of a row, since a vocabulary has thousands of columns.
 import { configError } from '../../base/errors.ts';
 import { findCategory, indexCategories } from '../../data/cells/categories.ts';
+import {
+  computeCuts,
+  createRounder,
+  getThresholds,
+  LARGEST_VALUE,
+  type Rounder,
+} from '../../data/cells/thresholds.ts';
+import { lowerBound } from '../../base/lists.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 import { findWeightColumn } from '../../data/preprocessing.ts';
 import type { FeatureColumn, WordsColumn } from '../../engine/dataset/schema.ts';
@@ -33,7 +41,18 @@ type Scalar = {
   /** If the shared column is a code: the member's code for each, or NaN. */
   readonly recoding?: readonly number[];
   readonly isOneHot?: boolean;
+  /** Converts the shared column's sides of its thresholds to the member's. */
+  readonly round?: Rounder | undefined;
 };
+
+/** The shared column has the thresholds of all members. */
+function createMemberRounder(own: FeatureColumn, shared: FeatureColumn): Rounder | undefined {
+  const [thresholds, all = []] = [getThresholds(own), getThresholds(shared)];
+  if (!thresholds?.length) return undefined;
+  const cuts = computeCuts(all);
+  const sharedCuts = thresholds.map((threshold) => cuts[lowerBound(all, threshold)]!);
+  return createRounder(sharedCuts, computeCuts(thresholds));
+}
 
 /** What each shared column sets: a column of the member, a scalar, or a word of a text with tf-idf weights. */
 class ColumnRoutes {
@@ -84,6 +103,7 @@ class ColumnRoutes {
         mean,
         missing,
         isOneHot,
+        round: createMemberRounder(own, shared),
         ...(recoding && { recoding }),
       });
     if (!isOneHot) this.scalars.push({ to, initial: NaN, shift: 0, mean, missing });
@@ -148,13 +168,13 @@ function writeTfIdf({ to, rarity }: WordsColumn, entries: number[], write: Colum
     write(entries[i]!, entries[i + 1]! / Math.sqrt(squares));
 }
 
-/** The shared columns allow NaN, which other members would turn into a prediction of NaN. */
+/** The shared columns allow NaN and, for imported trees, infinities, which other members would turn into a prediction of NaN. */
 function refuseMissing(member: StoredMember, write: ColumnWriter): ColumnWriter {
   const { model, name } = member;
   if (isEnsemble(member) || model in plainMembers || isInFamily(member, ...treeFamilies))
     return write;
   return (column, value) => {
-    if (value !== value)
+    if (!(Math.abs(value) < LARGEST_VALUE))
       throw configError(`column ${column} must be a finite number for the member ${name}`, value);
     write(column, value);
   };
@@ -186,9 +206,11 @@ export function createMemberEncoder(
       else words[textIndices[from]!]!.push(to, values[i]!);
     }
     for (let i = 0; i < scalars.length; i++) {
-      const { to, shift, mean, missing, recoding, isOneHot } = scalars[i]!;
+      const { to, shift, mean, missing, recoding, isOneHot, round } = scalars[i]!;
       const isMissing = Number.isNaN(cells[i]);
-      const value = isMissing ? mean : (recoding?.[cells[i]!] ?? cells[i]! + shift);
+      const value = isMissing
+        ? mean
+        : (recoding?.[cells[i]!] ?? round?.(cells[i]!) ?? cells[i]! + shift);
       if (!isOneHot) write(to, value);
       else if (!Number.isNaN(value)) write(to + value, 1);
       if (isMissing && missing !== undefined) write(missing, 1);

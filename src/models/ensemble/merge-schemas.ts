@@ -89,7 +89,16 @@ function mergeFeature(uses: readonly MemberFeature[]): FeatureColumn {
   const offset = numbers.find((number) => number.offset !== undefined)?.offset;
   const { last } = numbers[0]!;
   const strays = mergeStrays(numbers.map((number) => number.strays));
-  const optional = omitUndefined({ offset, last, strays, form: mergeForms(uses) });
+  const lists = numbers.flatMap(({ thresholds }) => (thresholds ? [thresholds] : []));
+  const thresholds = [...new Set(lists.flat())].sort((a, b) => a - b);
+  if (offset !== undefined && thresholds.length > 0)
+    throwConfigError(
+      `the column "${name}" has too many digits to serve both imported trees and other members: subtract ${offset} from it`,
+    );
+  const optional = omitUndefined({
+    ...{ offset, last, strays, form: mergeForms(uses) },
+    thresholds: lists.length > 0 && offset === undefined ? thresholds : undefined,
+  });
   return { kind: kind as NumberColumn['kind'], ...base, ...optional };
 }
 

@@ -6,6 +6,7 @@ import { align } from '../../engine/memory/address.ts';
 import type { Session } from '../core/model.ts';
 import { buildRowIndex, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { allocateExactLabels, readExactLabels } from '../../data/exact-labels.ts';
+import { hasMissingEntries, scatterEntries } from '../../engine/dataset/rows/absent.ts';
 import { takeOffsets } from '../../engine/dataset/rows/row-values.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
 import { listIndices, upTo } from '../../base/lists.ts';
@@ -66,10 +67,29 @@ export function storeDenseRow(host: Session['host'], row: ArrayLike<number>): Sa
   return data;
 }
 
+/** Writes the row at `entry` of a row index to the address `to`, as a dense one. */
+export function unpackRow(
+  { arena, kernels }: Session['host'],
+  data: Samples,
+  { entry, to, work }: Readonly<Record<'entry' | 'to' | 'work', number>>,
+): void {
+  if (!hasMissingEntries(data))
+    return void kernels.row_dense(
+      storageCode[data.storage],
+      entry,
+      data.columns,
+      data.scale,
+      to,
+      work,
+    );
+  arena.f32.fill(NaN, to / 4, to / 4 + data.columns);
+  scatterEntries(arena, entry, to);
+}
+
 /** Copies at most `maxRows` evenly spaced rows. */
 export function sampleDenseRows({ host }: Session, data: Samples, maxRows: number): Samples {
-  const { arena, kernels } = host;
-  const { columns, rows: all, groups } = data;
+  const { arena } = host;
+  const { rows: all, groups } = data;
   const requested = Math.max(1, Math.min(all, maxRows));
   // Grouped data takes the first rows instead, which keeps groups of adjacent rows complete.
   const rows = groups === undefined ? requested : findGroupBoundary(groups, requested);
@@ -81,7 +101,7 @@ export function sampleDenseRows({ host }: Session, data: Samples, maxRows: numbe
   for (let i = 0; i < rows; i++) {
     const entry = at + Math.floor(i * step) * 16;
     const to = x + i * sample.stride * 4;
-    kernels.row_dense(storageCode[data.storage], entry, columns, data.scale, to, work);
+    unpackRow(host, data, { entry, to, work });
     arena.i32[target / 4 + i] = arena.i32[entry / 4 + 3]!;
   }
   const labels = data.labels === 'number' && readExactLabels(arena, data);

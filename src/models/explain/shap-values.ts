@@ -2,10 +2,11 @@
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import type { Session } from '../core/model.ts';
-import { buildRowIndex, storageCode, unpackBytes } from '../core/parallel/rows.ts';
+import { buildRowIndex, unpackBytes } from '../core/parallel/rows.ts';
 import { allocateArray, f32, viewRecord } from '../core/solver/buffers.ts';
 import type { Explainer, ScoreUnit } from './explanation.ts';
 import { orderByColumn } from './fields.ts';
+import { unpackRow } from './sample.ts';
 import { throwIfAborted } from '../../base/abort.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../base/steps.ts';
@@ -64,14 +65,7 @@ async function explainEachRow(
   for (let i = 0; i < data.rows; i++) {
     if (i % rowsPerTurn === rowsPerTurn - 1) await nextTurn();
     throwIfAborted(signal);
-    host.kernels.row_dense(
-      storageCode[data.storage],
-      at + 16 * i,
-      data.columns,
-      data.scale,
-      row.byteOffset,
-      work,
-    );
+    unpackRow(host, data, { entry: at + 16 * i, to: row.byteOffset, work });
     const { mean, adds } = await sharesOf(row);
     order.forEach((field, j) => (flat[i * order.length + j] = adds[field]!));
     baseValue = mean;

@@ -5,6 +5,7 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import type { ColumnFacts, TrainedModel } from '../core/model.ts';
 import { readTreeValues } from '../trees/one-row.ts';
 import { type TreesMetadata, validateStoredTrees } from '../trees/stored.ts';
+import { checkCategories } from './foreign-trees.ts';
 import { isLightgbm, readLightgbm } from './lightgbm/read.ts';
 import { readXgboost } from './xgboost/read.ts';
 import { writeXgboost } from './xgboost/write.ts';
@@ -79,7 +80,9 @@ async function readForeignModel(from: string): Promise<ImportedModel> {
     const remedy = 'export scikit-learn models with examples/from_scikit_learn.py';
     throw new SystemError('ERR_DATA', `${rule}; ${remedy}`);
   }
-  return { model: 'boosting', ...(isLightgbm(text) ? readLightgbm : readXgboost)(from, text) };
+  const trees = (isLightgbm(text) ? readLightgbm : readXgboost)(from, text);
+  checkCategories(from, trees);
+  return { model: 'boosting', ...trees };
 }
 
 /** A copy in shared memory, which a message does not copy again. */

@@ -8,6 +8,7 @@ import { redactStrings } from '../../base/files/address.ts';
 import { forgetStoredCode } from '../../base/program-path.ts';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
+import { getThresholds } from '../../data/cells/thresholds.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 import { downgradeFacts, upgradeFacts } from '../../base/stored-names/facts.ts';
 import { type AnyFacts, findListedOffset } from '../core/model/facts.ts';
@@ -64,7 +65,7 @@ const needsFormat8 = ({
   program === undefined;
 
 /**
- * True if a reader of format 8 would clip a stack's log odds at another probability, ignore a range factor, remainders or the
+ * True if a reader of format 8 would clip a stack's log odds at another probability, ignore a range factor, remainders, thresholds or the
  * sign of a margin, lose the offsets of a list or a member, or find no date to count days from.
  */
 function needsFormat9(facts: AnyFacts): boolean {
@@ -75,6 +76,7 @@ function needsFormat9(facts: AnyFacts): boolean {
     facts.textRules?.dropsElisions === true ||
     (facts.baseMargin?.isNegated ?? findListedOffset(facts) === 'exposure') ||
     members.some((member) => (member.facts.baseMargin ?? member.facts.exposure) !== undefined) ||
+    facts.schema?.features.some((feature) => getThresholds(feature)?.length) ||
     (facts.schema?.named === false &&
       facts.schema.features.some(({ part }) => part?.of === 'days' && part.since !== '')) ||
     members.some(({ inputs }) => inputs?.some((input) => 'minProbability' in input)) ||

@@ -48,7 +48,8 @@ export function createSplitTest({ nodes, words }: Pick<TreeValues, 'nodes' | 'wo
     const flags = nodes[at + 3]!;
     const isSet = (flags & nodeFlags.category) !== 0;
     // Only imported models use the flags `zeroMissing` and `sized`.
-    const isZero = !isSet && (flags & nodeFlags.zeroMissing) !== 0 && Math.abs(x) <= 1e-35;
+    const isZero =
+      !isSet && (flags & nodeFlags.zeroMissing) !== 0 && Math.abs(x) <= Math.fround(1e-35);
     if (x !== x || isZero) return (flags & nodeFlags.missingLeft) !== 0;
     if (!isSet) return x <= values[at + 1]!;
     let offset = list + nodes[at + 1]!;

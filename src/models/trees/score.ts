@@ -52,10 +52,10 @@ type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'outputs'> &
 
 /** Rows per chunk. Large, because each chunk reads all trees again; smaller with many trees, or if the rows are copied or on disk. */
 function chooseChunkRows(
-  { storage, columns, spill }: Samples,
+  { storage, columns, spill, absentIsMissing }: Samples,
   { encodings, trees }: Pick<ScoreOptions, 'encodings' | 'trees'>,
 ): number {
-  const isCopied = storage === 'u8' || encodings !== undefined;
+  const isCopied = storage === 'u8' || (encodings ?? absentIsMissing) !== undefined;
   const fitting = isCopied ? Math.max(16, 2 ** 20 / columns) : Infinity;
   return Math.floor(Math.min(spill ? 1024 : 4096, Math.max(1024, 2 ** 19 / trees), fitting));
 }

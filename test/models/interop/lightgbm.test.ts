@@ -227,7 +227,8 @@ test('lightgbm: infinite range bounds and thresholds are parsed', () => {
   const { facts, values } = readLightgbm('model.txt', model.replace('=0 45', '=0 inf'));
   const walk = createTreeScorer({ ...facts, scale: 1 }, values);
   assert.equal([walk([1e30, 0]), walk([-5, 0]), walk([5, 1])].flat(), [2, 2, 1]);
-  assert.equal(facts.schema, readLightgbm('', model.replace('[-inf:inf]', '[0:70]')).facts.schema);
+  const readSchema = (text: string) => readLightgbm('', text).facts.schema;
+  assert.equal(readSchema(model), readSchema(model.replace('[-inf:inf]', '[0:70]')));
 });
 
 test('lightgbm: partial dependence works with node weights, node counts or neither', async () => {

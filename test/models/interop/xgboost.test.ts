@@ -11,10 +11,11 @@ import {
   GradientBoostingRegressor,
   close,
   load,
+  VotingRegressor,
 } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { createTreeScorer } from '../../../src/models/trees/one-row.ts';
-import { nextFloat } from '../../../src/models/interop/foreign-trees.ts';
+import { nextFloat } from '../../../src/base/floats.ts';
 import {
   getBoosterTrees,
   type JsonModel,
@@ -274,6 +275,11 @@ test('xgboost: an entry that a sparse row lacks is missing, and a stored 0 is no
   const rows = { columns: 1, rowStart: [0, 0, 1, 2], index: [0, 0], value: [0, 1] };
   assert.equal(await model.predict(rows), [2, 1, 2]);
   assert.equal(await model.apply(rows), await model.apply([[NaN], [0], [1]]));
+  const voting = await new VotingRegressor({ estimators: [['a', model]] }).fit(rows, [2, 1, 2]);
+  assert.equal(await voting.predict(rows), [2, 1, 2]);
+  const options = { warmStart: model, nEstimators: 1, learningRate: 1, minSamplesLeaf: 1 };
+  const updated = await new GradientBoostingRegressor(options).fit(rows, [5, 1, 2]);
+  assert.equal(await updated.predict(rows), await updated.predict([[NaN], [0], [1]]));
 });
 
 test('xgboost: unsupported files are rejected with a reason', async () => {

@@ -1,7 +1,8 @@
 // For a few rows, messages to threads and profiling a table take far longer than the prediction, so both are skipped.
 import { limits } from '../../../base/limits.ts';
+import { hasThresholds } from '../../../data/cells/thresholds.ts';
 import type { Preprocessing } from '../../../data/preprocessing.ts';
-import type { FeatureColumn } from '../../../engine/dataset/schema.ts';
+import type { FeatureColumn, NumberColumn } from '../../../engine/dataset/schema.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
 import { createRowEncoder } from '../../../models/anywhere/rows.ts';
 import { hasNamedFeatures } from '../../../models/anywhere/samples.ts';
@@ -31,6 +32,11 @@ function isPlainCell(feature: FeatureColumn, cell: unknown): boolean {
   return 'categories' in feature && (cell === null || feature.categories.includes(cell as string));
 }
 
+function dropThresholds(feature: FeatureColumn): FeatureColumn {
+  const { thresholds: _, ...others } = feature as NumberColumn;
+  return others;
+}
+
 function toSparse(rows: readonly ArrayLike<number>[], columns: number): SparseMatrix {
   const [rowStart, index, value]: [number[], number[], number[]] = [[0], [], []];
   for (const row of rows) {
@@ -53,7 +59,9 @@ export function createBatchEncoder({
 }: Preprocessing<'samples'>): (X: InputData['X']) => Numbers | undefined {
   // Kernels for bytes round differently from those for floats. Encoded rows have no remainders.
   if (!hasNamedFeatures(schema) || storage === 'u8' || hasRemainders) return () => undefined;
-  const encode = createRowEncoder(schema, columns);
+  // The matrix is rounded by the thresholds, which must happen only once.
+  const unrounded = { ...schema, features: schema.features.map(dropThresholds) };
+  const encode = createRowEncoder(unrounded, columns, { hasRemainders: hasThresholds(schema) });
   const isPlain = (row: Row | null) =>
     row?.constructor === Object &&
     schema.features.every((feature) => isPlainCell(feature, row[feature.name]));

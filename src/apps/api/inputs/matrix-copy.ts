@@ -10,6 +10,7 @@ import { configError } from '../../../base/errors.ts';
 import type { ColumnOffset, SampleBlock, Samples } from '../../../engine/dataset/dataset.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { KernelContext } from '../../../engine/dataset/rows/row-index.ts';
+import type { Rounder } from '../../../data/cells/thresholds.ts';
 import { copyArray, isFloats } from './caller-arrays.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -30,6 +31,8 @@ type CopyPlan = {
   readonly offsets: readonly ColumnOffset[];
   /** True if the model takes NaN as a missing value. */
   readonly allowsNaN: boolean;
+  /** By column, for a model that has some: see data/cells/thresholds.ts. */
+  readonly rounders?: readonly (Rounder | undefined)[] | undefined;
   /** See `SamplesOptions`. */
   readonly sharesOnes?: boolean | undefined;
   /** The address for the rows, if X comes from `stageMatrix`. */
@@ -51,6 +54,9 @@ const FLOAT32_OVERFLOW = 2 ** 128 - 2 ** 103;
 const fitsFloat32 = (value: unknown, allowsNaN: boolean): value is number =>
   typeof value === 'number' &&
   (Math.abs(value) < FLOAT32_OVERFLOW || (allowsNaN && Number.isNaN(value)));
+
+const roundCell = (value: number | undefined, round: Rounder | undefined) =>
+  round !== undefined && typeof value === 'number' ? round(value) : value;
 
 const isIndices = (values: unknown) => isInt32Array(values) || isUint32Array(values);
 
@@ -103,7 +109,7 @@ export const stageMatrix = (arena: Arena, X: FlatMatrix | SparseMatrix) =>
 
 function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan) {
   const { arena, kernels } = host;
-  const { kept, offsets, reserved, allowsNaN } = plan;
+  const { kept, offsets, reserved, allowsNaN, rounders } = plan;
   const rows = countMatrixRows(X);
   const { firstRow = 0, columns = countMatrixColumns(X) } = plan.whole ?? {};
   const stride = align(columns, 4);
@@ -113,7 +119,7 @@ function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan)
   const mark = arena.mark();
   let [copied, scratch] = [0, 0];
   yield* forEachRange(rows, stride + 8, (first, last) => {
-    if (isFloats(flat) && kept === undefined && offsets.length === 0) {
+    if (isFloats(flat) && (kept ?? rounders) === undefined && offsets.length === 0) {
       let values = flat.subarray(first * columns, last * columns);
       // The first range is the longest.
       if (reserved === undefined)
@@ -135,7 +141,7 @@ function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan)
       const from = flat === undefined ? 0 : row * columns;
       const to = x / 4 + copied * stride;
       for (let j = 0; j < columns; j++) {
-        const value = values[from + j];
+        const value = roundCell(values[from + j], rounders?.[j]);
         if (!fitsFloat32(value, allowsNaN)) throw invalidNumberError(firstRow + row, j, value);
         f32[to + j] = value;
       }
@@ -152,6 +158,7 @@ export function checkSparseRow(
   { columns, rowStart, index, value }: SparseMatrix,
   row: number,
   allowsNaN: boolean,
+  rounders?: CopyPlan['rounders'],
 ): void {
   const first = rowStart[row] ?? 0;
   const last = rowStart[row + 1] ?? 0;
@@ -162,7 +169,8 @@ export function checkSparseRow(
     if (!(Number.isInteger(column) && column >= min && column < columns)) {
       throw configError(`index[${at}] must be a column from ${min} to ${columns - 1}`, column);
     }
-    if (allowsNaN && Number.isNaN(value[at])) continue;
+    if (Number.isNaN(value[at]) ? allowsNaN : rounders?.[column] && typeof value[at] === 'number')
+      continue;
     if (!(Math.abs(value[at] ?? NaN) < FLOAT32_OVERFLOW)) {
       throw configError(`value[${at}] must be a finite number`, value[at]);
     }
@@ -191,9 +199,9 @@ function copySparseRows(
 
 /** A column with an offset gets an entry in every row, because an absent entry is 0. */
 function* copySparse(host: KernelContext, X: SparseMatrix, plan: CopyPlan) {
-  const { kept, offsets, allowsNaN, reserved } = plan;
+  const { kept, offsets, rounders, reserved } = plan;
   const { arena } = host;
-  const isVerbatim = kept === undefined && offsets.length === 0;
+  const isVerbatim = (kept ?? rounders) === undefined && offsets.length === 0;
   const rows = countMatrixRows(X);
   const keptRows = kept?.length ?? rows;
   const entriesMax = X.index.length + keptRows * offsets.length;
@@ -215,13 +223,13 @@ function* copySparse(host: KernelContext, X: SparseMatrix, plan: CopyPlan) {
     }
     const { i32, f32 } = arena;
     for (let row = first; row < last; row++) {
-      checkSparseRow(X, row, allowsNaN);
+      checkSparseRow(X, row, plan.allowsNaN, rounders);
       if (kept !== undefined && kept[copied] !== row) continue;
       const end = X.rowStart[row + 1]!;
       for (let at = X.rowStart[row]!, next = 0; at < end || next < offsets.length; nonzeros++) {
         const stored = at < end ? X.index[at]! : Infinity;
         const shifted = next < offsets.length ? offsets[next]!.column : Infinity;
-        const cell = stored <= shifted ? X.value[at++]! : 0;
+        const cell = stored <= shifted ? roundCell(X.value[at++], rounders?.[stored])! : 0;
         i32[block.index / 4 + nonzeros] = Math.min(stored, shifted);
         f32[block.value / 4 + nonzeros] = shifted <= stored ? cell - offsets[next++]!.offset : cell;
       }

@@ -1,7 +1,7 @@
 // Loads rows of numbers and their labels into a host. Small inputs are copied at once, large ones in time slices.
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
-import { configError } from '../../../base/errors.ts';
+import { configError, throwConfigError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../../models/core/model.ts';
@@ -28,7 +28,11 @@ import {
   isFlat,
   isSparse,
   type Numbers,
+  type SparseMatrix,
 } from './matrix.ts';
+import { getRounders } from '../../../data/cells/thresholds.ts';
+import { needsFilledRows } from '../../../engine/dataset/rows/absent.ts';
+import type { EnsembleFacts } from '../../../models/ensemble/stored.ts';
 import { watchArrays } from './caller-arrays.ts';
 import { checkRowCount } from './row-values.ts';
 
@@ -41,6 +45,20 @@ export type MatrixInput = {
   /** See `stageMatrix`. */
   readonly reserved?: number;
 };
+
+/** @throws ERR_CONFIG for an ensemble whose members disagree on what an absent entry is */
+function fillAbsent(X: SparseMatrix, options: InputOptions): Numbers {
+  const { like } = options;
+  if (like === undefined || !needsFilledRows(options)) return X;
+  const { members = [] } = like as Partial<EnsembleFacts>;
+  const readers = members.filter(({ inputs }) => inputs === undefined);
+  const meanings = new Set(readers.map(({ facts }) => facts.schema?.absentIsMissing));
+  if (meanings.size > 1)
+    throwConfigError(
+      'an entry that a sparse row lacks is missing for the members from XGBoost, and 0 for the others: pass dense rows',
+    );
+  return like.schema?.absentIsMissing ? fillWithMissing(X) : X;
+}
 
 /** Checks the shapes of a call's arguments. @throws ERR_CONFIG */
 export function prepareMatrix(
@@ -66,7 +84,7 @@ export function prepareMatrix(
   checkRowCount(values, rows);
   checkShape(X);
   return {
-    X: like && 'absentIsMissing' in like && isSparse(X) ? fillWithMissing(X) : X,
+    X: isSparse(X) ? fillAbsent(X, options) : X,
     lists,
     weights: values.weights,
     isMultiTarget: targets !== undefined && lists.length > 0,
@@ -106,11 +124,13 @@ function* planMatrix(input: MatrixInput, options: InputOptions) {
   const targets =
     single?.targets ?? (isNumber ? new Float64Array(rows) : new Int32Array(rows).fill(-1));
   const names = isNumber ? [] : classes.map(String);
+  const schema = options.like?.schema;
   const plan: MatrixPlan = {
     kept,
     offsets,
     reserved,
     allowsNaN: options.coded === true,
+    rounders: getRounders(schema),
     sharesOnes: options.sharesOnes,
     targets,
     classes: names,
@@ -119,7 +139,8 @@ function* planMatrix(input: MatrixInput, options: InputOptions) {
     hasRemainders: keepsRemainders(options),
     isTraining: !options.like?.hasRemainders,
   };
-  return { plan, read, kind, all, single, classes, unknownClasses, ...remainders } as const;
+  const absent = schema?.absentIsMissing && { absentIsMissing: true as const };
+  return { plan, read, kind, all, single, classes, unknownClasses, absent, ...remainders } as const;
 }
 
 type Planned = ReturnType<typeof planMatrix> extends Steps<infer T> ? T : never;
@@ -140,7 +161,12 @@ function* copyLabelledMatrix(
   if (!isMultiTarget) {
     const labelling =
       single === undefined ? { unlabelled: true as const } : unknownClasses && { unknownClasses };
-    return { data: { ...data, ...labelling }, read, classes, labelledRows: kept };
+    return {
+      data: { ...data, ...labelling, ...planned.absent },
+      read,
+      classes,
+      labelledRows: kept,
+    };
   }
   const copies: Target[] = [];
   for (const [at, target] of all.entries()) {

@@ -123,7 +123,8 @@ function* copyBlocks(
     } catch (error) {
       // Reports an invalid entry by its position in the whole matrix.
       if (isSparse(X))
-        for (let row = first; row < last; row++) checkSparseRow(X, row, plan.allowsNaN);
+        for (let row = first; row < last; row++)
+          checkSparseRow(X, row, plan.allowsNaN, plan.rounders);
       throw error;
     }
   }

@@ -168,7 +168,7 @@ export function checkShape(X: Numbers): void {
 export function fillWithMissing({ columns, rowStart, index, value }: SparseMatrix): FlatMatrix {
   const rows = rowStart.length - 1;
   if (rows * columns > 2 ** 29) {
-    const rule = `a model from XGBoost reads sparse rows as dense ones, and ${rows} × ${columns} numbers exceed 2 GiB`;
+    const rule = `an ensemble or an update of a model from XGBoost reads sparse rows as dense ones, and ${rows} × ${columns} numbers exceed 2 GiB`;
     throw new SystemError(
       'ERR_LIMIT',
       `${rule}: pass at most ${Math.floor(2 ** 29 / columns)} rows at a time`,

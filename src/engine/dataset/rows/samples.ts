@@ -3,6 +3,7 @@ import { SystemError } from '../../../base/errors.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { SampleBlock, Samples } from '../dataset.ts';
+import { hasMissingEntries } from './absent.ts';
 import { sliceSamples } from './slice.ts';
 
 /**
@@ -41,7 +42,10 @@ export type SampleRow = {
 /** An array of numbers, typed or not, that can be written to. */
 type NumberList = { readonly length: number; [index: number]: number };
 
-type RowLayout = Pick<Samples, 'storage' | 'stride' | 'columns' | 'scale' | 'labels'>;
+type RowLayout = Pick<
+  Samples,
+  'storage' | 'stride' | 'columns' | 'scale' | 'labels' | 'absentIsMissing'
+>;
 
 /**
  * Makes the row's properties throw once the loop has ended. The object is reused, so code that kept it would otherwise
@@ -107,7 +111,9 @@ class SampleCursor implements SampleRow {
     this.#x ??= new Float32Array(this.#data.columns);
     if (this.#decoded !== this.number) {
       this.#decoded = this.number;
-      this.#x.fill(0);
+      this.#x.fill(hasMissingEntries(this.#data) ? NaN : 0);
+      for (let e = this.#from; hasMissingEntries(this.#data) && e < this.#to; e++)
+        this.#x[this.#arena.i32[e + this.#toIndex]!] = 0;
       this.addTo(this.#x);
     }
     return this.#x;

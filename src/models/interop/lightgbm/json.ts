@@ -61,7 +61,9 @@ function readNode(node: Inner | Leaf): ReturnType<ForeignTree<Inner | Leaf>['rea
     const left = String(threshold).split('||').map(Number);
     return { ...notes, split: { ...common, left, missingLeft: false } };
   }
-  const left = Number(threshold);
+  // JSON has ±1e300 for the thresholds beside infinite values.
+  const written = Number(threshold);
+  const left = written >= 1e300 ? Infinity : written <= -1e300 ? -Number.MAX_VALUE : written;
   const missingAs = resolveMissingRule(missing, { defaultLeft, threshold: left });
   return { ...notes, split: { ...common, left, ...missingAs } };
 }

@@ -5,7 +5,8 @@ import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import {
   collectTrees,
   buildColumnMetadata,
-  floorToFloat,
+  BELOW_ZERO,
+  ZERO_END,
   parseNumbers,
   rankingMetadata,
   type ForeignTree,
@@ -38,6 +39,10 @@ const links: Readonly<Record<string, Link>> = {
   custom: 'sum',
 };
 
+/** Moves a threshold out of the tiny numbers that LightGBM predicts as 0. */
+const avoidZero = (threshold: number) =>
+  Math.abs(threshold) > ZERO_END ? threshold : threshold < 0 ? BELOW_ZERO : ZERO_END;
+
 /** @throws ERR_CONFIG for an unknown objective, Error for text that is not a model */
 function convertModel<Node>(path: string, parsed: ParsedLightgbm<Node>): ImportedTrees {
   const { objective, outputs, features, names, isMean, trees, columns } = parsed;
@@ -56,19 +61,17 @@ function convertModel<Node>(path: string, parsed: ParsedLightgbm<Node>): Importe
   }
   const sigmoid = settings.find((setting) => setting.startsWith('sigmoid:'))?.slice(8);
   const factor = Number(sigmoid ?? 1) / (isMean ? trees.length / outputs : 1);
-  const values = collectTrees(
+  const { values, thresholds } = collectTrees(
     trees.map((tree): ForeignTree<Node> => ({
       ...tree,
       readNode(node) {
         const original = tree.readNode(node);
         if ('value' in original) return { ...original, value: factor * original.value };
         if ('shares' in original || typeof original.split.left !== 'number') return original;
-        return {
-          ...original,
-          split: { ...original.split, left: floorToFloat(original.split.left) },
-        };
+        return { ...original, split: { ...original.split, left: avoidZero(original.split.left) } };
       },
     })),
+    () => true,
   );
   const classes = isClass ? Math.max(2, outputs) : 0;
   // LightGBM names columns without names Column_0, Column_1, …
@@ -78,7 +81,7 @@ function convertModel<Node>(path: string, parsed: ParsedLightgbm<Node>): Importe
   const unused = new Set([...columns.keys()].filter((i) => columns[i]!.kind === 'unused'));
   return {
     facts: {
-      ...buildColumnMetadata(features, { names: givenNames, texts, unused }),
+      ...buildColumnMetadata(features, { names: givenNames, texts, unused, thresholds }),
       task: isClass ? 'classification' : 'regression',
       link,
       outputs,

@@ -4,6 +4,7 @@
 //   number, date, truth   float32; NaN: missing. Dates are days since 1970-01-01, truth values 0 or 1
 //   date with times       float64: float32 days are 2.8 minutes apart. Wall-clock time in the column's `timeZone`
 //   far from zero         float64: the graph subtracts the column's offset, and then rounds to float32
+//   of imported trees     float64, if their library compares in it
 //   category              text; "" or an unknown text: missing
 //
 // Weekday, month and hour of a date, and the days between two dates, are computed from the dates.
@@ -27,6 +28,7 @@ import { describeTensor } from './file.ts';
 import { types, type Graph } from './graph.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
 import type { ColumnFacts, SharedFacts } from '../../core/model/facts.ts';
+import { getThresholds } from '../../../data/cells/thresholds.ts';
 import { listMissingCodes } from '../inputs.ts';
 
 export type InputMetadata = Pick<ColumnFacts, 'features' | 'scale'> &
@@ -39,6 +41,8 @@ export type Columns = {
   readonly about: readonly Readonly<Record<string, unknown>>[];
   /** Name of the graph value that holds the feature matrix, before the model's `scale`. */
   readonly rows: string;
+  /** The same in float64, if the model has thresholds of that type. */
+  readonly preciseRows?: string | undefined;
 };
 
 /** A name for an input or an output that differs from all columns. */
@@ -58,9 +62,11 @@ type Inputs = {
 /** Converts truth values to 1 and 0. */
 const castToFloat = ({ cast }: Graph, from: string) => cast(from, types.single);
 
+const isCompared = (feature: FeatureColumn) => Boolean(getThresholds(feature)?.length);
+
 /** True if a column's input is float64, because float32 would lose what the model reads from it. */
 function needsDouble(feature: FeatureColumn, { features }: Schema): boolean {
-  if ('offset' in feature) return true;
+  if ('offset' in feature || isCompared(feature)) return true;
   if (feature.kind !== 'date') return false;
   const parts = features.flatMap(({ part }) => part ?? []);
   const derived = parts.filter(
@@ -205,7 +211,8 @@ function createMatrixInput(graph: Graph, facts: InputMetadata): Columns {
   const { node, constant, doubles } = graph;
   const { features, schema, weightColumn } = facts;
   const [name, offsets] = ['columns', listOffsets(facts)];
-  const isDouble = offsets.length > 0;
+  const isPrecise = schema?.features.some(isCompared) === true;
+  const isDouble = offsets.length > 0 || isPrecise;
   let rows = name;
   if (isDouble) {
     const row = new Array<number>(features).fill(0);
@@ -224,7 +231,7 @@ function createMatrixInput(graph: Graph, facts: InputMetadata): Columns {
   if (weightColumn !== undefined)
     rows = node('Mul', [rows, constant(means.map((_, column) => Number(column !== weightColumn)))]);
   const inputs = [describeTensor(name, features, isDouble ? 'double' : 'single')];
-  return { names: [name], inputs, about: [], rows };
+  return { names: [name], inputs, about: [], rows, preciseRows: isPrecise ? name : undefined };
 }
 
 /** An input for each column of the table. */
@@ -245,20 +252,33 @@ function createColumnInputs(graph: Graph, saved: Schema, exposure: number | unde
       ? [encodeAbsent(graph, feature, required[0]!.name)]
       : encodeFeature(graph, feature, { codes, markers, doubles }),
   );
-  const parts = [...slices].sort((a, b) => a.at - b.at).map(({ name }) => name);
+  const parts = slices.toSorted((a, b) => a.at - b.at);
+  const concat = (names: readonly string[]) =>
+    graph.node('Concat', names, { attributes: { axis: 1 } });
+  const compared = new Map(features.filter(isCompared).map(({ to, name }) => [to, name]));
+  const widen = ({ at, name }: FeatureSlice) => compared.get(at) ?? graph.cast(name, types.double);
   return {
     names: required.map(sourceColumnName),
     inputs: required.map(({ name, kind }) =>
       describeTensor(name, 1, kind === 'category' || kind === 'code' ? 'text' : numberType(name)),
     ),
     about: required.map((feature) => describeInput(feature, doubles.has(feature.name))),
-    rows: graph.node('Concat', parts, { attributes: { axis: 1 } }),
+    rows: concat(parts.map(({ name }) => name)),
+    preciseRows: compared.size > 0 ? concat(parts.map(widen)) : undefined,
   };
 }
 
 /** Numbers without names are one matrix. `prefersMatrix`: so are numbers with names. */
 export function createInputs(graph: Graph, facts: InputMetadata, prefersMatrix = false): Columns {
   const { schema, exposure } = facts;
+  const isPreprocessed = schema?.features.some(
+    (feature) =>
+      'mean' in feature ||
+      (!schema.named && 'offset' in feature) ||
+      listMissingCodes(schema).length > 0,
+  );
+  if (isPreprocessed && schema!.features.some(isCompared))
+    throwConfigError('ONNX export cannot combine float64 thresholds with imputation or centering');
   return isNumeric(schema) && (prefersMatrix || schema?.named !== true)
     ? createMatrixInput(graph, facts)
     : createColumnInputs(graph, schema!, exposure);

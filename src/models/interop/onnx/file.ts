@@ -2,8 +2,8 @@
 import { tableDomain, types, type Graph } from './graph.ts';
 import { encodeMessage } from './protobuf.ts';
 
-/** The IR version, the default opset (in runtimes since 2020), and the ai.onnx.ml opset. */
-const [formatVersion, operators, tableOperators] = [7, 13, 2];
+/** The IR version, and the default opset (in runtimes since 2020). */
+const [formatVersion, operators] = [7, 13];
 
 /** Describes an input or output with any number of rows; without `columns` it is one-dimensional. */
 export function describeTensor(
@@ -18,7 +18,7 @@ export function describeTensor(
 }
 
 export function encodeOnnxFile(
-  { nodes, constants, usesMlDomain }: Graph,
+  { nodes, constants, mlVersion }: Graph,
   {
     name,
     version,
@@ -36,7 +36,7 @@ export function encodeOnnxFile(
 ): Uint8Array {
   const graph = encodeMessage({ 1: nodes, 2: name, 5: constants, 11: inputs, 12: outputs });
   const sets = [encodeMessage({ 2: operators })];
-  if (usesMlDomain) sets.push(encodeMessage({ 1: tableDomain, 2: tableOperators }));
+  if (mlVersion > 0) sets.push(encodeMessage({ 1: tableDomain, 2: mlVersion }));
   const entries = Object.entries(metadata).map(([key, value]) =>
     encodeMessage({ 1: key, 2: JSON.stringify(value) }),
   );

@@ -13,6 +13,7 @@ import { type TreesMetadata } from '../../trees/stored.ts';
 import { createInputs, uniqueName, type InputMetadata, type Columns } from './columns.ts';
 import { describeTensor, encodeOnnxFile } from './file.ts';
 import { createGraph, type Graph } from './graph.ts';
+import { createThresholdRestorers } from '../inputs.ts';
 import { sumTrees } from './trees.ts';
 import type { SharedFacts } from '../../core/model/facts.ts';
 import { applyExposure, createMargins } from './row-offsets.ts';
@@ -134,7 +135,8 @@ function scoreTrees(
   );
   const values = readTreeValues(facts, find);
   const countCategories = (column: number) => categories.get(column) ?? 0;
-  const sums = addMargins(sumTrees(graph, rows, { facts, values, countCategories }), facts.outputs);
+  const model = { facts, values, countCategories, restorers: createThresholdRestorers(schema) };
+  const sums = addMargins(sumTrees(graph, rows, model), facts.outputs);
   const mean = link === 'votes' ? node('Div', [sums, constant([trees])]) : sums;
   if (classes.length === 0) {
     const number = node('Add', [mean, constant([offset])]);
@@ -217,7 +219,12 @@ export function writeTableModel(
   const outputs = () => {
     if (isInFamily(saved, 'centers')) return writeClusters(graph, { rows, names }, facts, find);
     const scored = isInFamily(saved, ...treeFamilies)
-      ? scoreTrees(graph, { rows, addMargins }, facts as Metadata & TreesMetadata, find)
+      ? scoreTrees(
+          graph,
+          { rows: columns.preciseRows ?? rows, addMargins },
+          facts as Metadata & TreesMetadata,
+          find,
+        )
       : scoreLinear(graph, { rows, addMargins }, facts, find);
     const scores = applyExposure(graph, facts, { rows: columns.rows, rate: scored.scores });
     const hasProbabilities = explainUncalibrated(saved) === undefined;

@@ -7,7 +7,7 @@
 //
 // From version 1.21 on, ONNX Runtime merges neighbouring nodes of such chains if they test for integers up to 64,
 // and then confuses leaves of different classes. So categories are written as numbers from `firstCode` on.
-import { SystemError } from '../../../base/errors.ts';
+import { SystemError, throwConfigError } from '../../../base/errors.ts';
 import type { Encoding } from '../../trees/encodings.ts';
 import { listCategories, listTrees, type TreeView } from '../../trees/nodes.ts';
 import type { EncodedTrees } from '../../trees/one-row.ts';
@@ -147,24 +147,36 @@ export function sumTrees(
     facts,
     values,
     countCategories,
+    restorers,
   }: {
     readonly facts: TreesMetadata;
     readonly values: EncodedTrees;
     countCategories(column: number): number;
+    /** If there are some, the features are float64: see `createThresholdRestorers`. */
+    readonly restorers: ReadonlyMap<number, (value: number) => number>;
   },
 ): string {
   const { node, constant } = graph;
   const { encodings = [] } = values;
+  const isDouble = restorers.size > 0;
+  if (isDouble && encodings.length > 0)
+    throwConfigError('ONNX export cannot combine float64 thresholds with target encoding');
   const rows = appendEncodings(graph, features, encodings);
   const outputs = facts.classes.length > 0 ? Math.max(1, facts.outputs) : 1;
   const trees = listTrees(values, facts.trees);
   const plain = trees.flatMap((source, tree) => convertNodes(source, tree, countCategories));
   const shifts = new Float32Array(facts.features + encodings.length);
   for (const { mode, column } of plain) if (mode === 'BRANCH_EQ') shifts[column] = firstCode;
-  const shifted = shifts.some(Boolean) ? node('Add', [rows, constant(shifts)]) : rows;
-  const nodes = plain.map((entry) =>
-    entry.mode === 'LEAF' ? entry : { ...entry, value: entry.value + shifts[entry.column]! },
-  );
+  const addShifts = () =>
+    node('Add', [rows, isDouble ? graph.doubles([...shifts]) : constant(shifts)]);
+  const shifted = shifts.some(Boolean) ? addShifts() : rows;
+  const nodes = plain.map((entry) => {
+    const { mode, column, value } = entry;
+    if (mode === 'LEAF') return entry;
+    const restored = restorers.get(column)?.(value) ?? value;
+    return { ...entry, value: restored + shifts[column]! };
+  });
+  const thresholds = nodes.map(({ value }) => value);
   const leafWeights = trees.flatMap((source, tree) => listLeafWeights(source, tree, outputs));
   return node('TreeEnsembleRegressor', [shifted], {
     attributes: {
@@ -174,7 +186,9 @@ export function sumTrees(
       nodes_nodeids: nodes.map(({ id }) => id),
       nodes_modes: nodes.map(({ mode }) => mode),
       nodes_featureids: nodes.map(({ column }) => column),
-      nodes_values: Float32Array.from(nodes, ({ value }) => value),
+      ...(isDouble
+        ? { nodes_values_as_tensor: Float64Array.from(thresholds) }
+        : { nodes_values: Float32Array.from(thresholds) }),
       nodes_truenodeids: nodes.map(({ trueChild }) => trueChild),
       nodes_falsenodeids: nodes.map(({ falseChild }) => falseChild),
       nodes_missing_value_tracks_true: nodes.map(({ missingTracksTrue }) =>

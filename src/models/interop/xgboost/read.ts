@@ -1,11 +1,11 @@
 // Converts XGBoost's JSON to a model of this library.
 import { attempt } from '../../../base/attempt.ts';
+import { nextFloat } from '../../../base/floats.ts';
 import { isError } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 import {
   collectTrees,
   buildColumnMetadata,
-  nextFloat,
   parseNumbers,
   rankingMetadata,
   type ForeignTree,
@@ -212,7 +212,8 @@ export function readXgboost(path: string, text: string): ImportedTrees {
     });
     // Classifiers have no `offset`, so the base score is added to the leaves of the first trees.
     const first = classes === 0 || (outputs > 1 && others.length === 0) ? [] : [score, ...others];
-    values = collectTrees(trees.map((tree, i) => convertTree(tree, first[i] ?? 0)));
+    const converted = trees.map((tree, i) => convertTree(tree, first[i] ?? 0));
+    ({ values } = collectTrees(converted, () => false));
   } catch (cause) {
     return refuse(errorMessage(cause));
   }
@@ -226,7 +227,6 @@ export function readXgboost(path: string, text: string): ImportedTrees {
       outputs,
       classes: readClasses(learner, classes),
       trees: trees.length,
-      absentIsMissing: true,
       offset: classes === 0 ? score : 0,
       ...(learner.objective.name.startsWith('rank:') && rankingMetadata),
     },

@@ -6,15 +6,14 @@
 //   x < 3? ─yes─► A            x < 3? ─yes─► x < −999? ─yes─► A
 //     └no, NaN─► B      ──►      └no, NaN─► B     └no─► x ≤ −999? ─yes─► B, for a missing x
 //                                                           └no─► A
-import { f32Max } from '../../../base/floats.ts';
+import { f32Max, floorToFloat, nextFloat } from '../../../base/floats.ts';
 import { listCategories, type TreeView } from '../../trees/nodes.ts';
-import { floorToFloat, nextFloat } from '../foreign-trees.ts';
 import type { JsonTree } from './json.ts';
 
 /** What the model does with a column before its trees see it, and XGBoost does not. */
 export type InputMaps = {
   /** A threshold in the unit of the input. */
-  restoreThreshold(value: number): number;
+  restoreThreshold(value: number, column: number): number;
   /** The number that replaces a missing value, or NaN. */
   getFill(column: number): number;
   /** The inputs that stand for a missing value, in ascending order. For categories, they follow all real ones. */
@@ -67,7 +66,7 @@ const getWeight = ({ notes }: TreeSource, node: number) => notes[2 * node + 1]!;
 function readThreshold({ tree, inputs }: TreeSource, node: number): number {
   // An infinite threshold sends only missing values right. It is written as the largest f32.
   // Rounding a threshold up would move the rows that have that value.
-  const threshold = floorToFloat(inputs.restoreThreshold(tree.value(node)));
+  const threshold = floorToFloat(inputs.restoreThreshold(tree.value(node), tree.column(node)));
   return threshold < f32Max ? nextFloat(threshold, 1) : f32Max;
 }
 

@@ -1,13 +1,15 @@
 // Converts a model of this library to XGBoost's JSON. Predictions are the same, except for rounding: XGBoost adds f32
 // numbers in another order.
 import { throwConfigError } from '../../../base/errors.ts';
+import { f32Max, nextFloat } from '../../../base/floats.ts';
+import { getThresholds } from '../../../data/cells/thresholds.ts';
 import { limits } from '../../../base/limits.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
 import { asFloats, type EncodedTrees } from '../../trees/one-row.ts';
 import { listDecodedTrees, listTrees, type TreeView } from '../../trees/nodes.ts';
 import type { TreesMetadata } from '../../trees/stored.ts';
-import { listMissingCodes, throwRoundedColumn } from '../inputs.ts';
+import { createThresholdRestorers, listMissingCodes, throwRoundedColumn } from '../inputs.ts';
 import { classesAttribute, type JsonModel, type JsonTree, type JsonTrees } from './json.ts';
 import { roundToF32Digits, writeTree, type InputMaps } from './write-tree.ts';
 import { getLabelOffset } from '../../core/prepare/label-offset.ts';
@@ -29,6 +31,16 @@ function listCategoryNames({ schema }: Metadata): ReadonlyMap<number, CategoryNa
   return columns;
 }
 
+/**
+ * XGBoost rounds its inputs to float32. The threshold keeps every float32 on its side; but one that stands for a short
+ * decimal at the threshold goes where that decimal does: LightGBM's lie midway, as 27.4 between 27.3 and 27.5.
+ */
+function narrowThreshold(threshold: number): number {
+  const decimal = Number(threshold.toPrecision(7));
+  if (!(Math.abs(decimal / threshold - 1) < 2 ** -40)) return Math.max(threshold, -f32Max);
+  return decimal <= threshold ? Math.fround(decimal) : nextFloat(decimal, -1);
+}
+
 function createInputMaps(facts: Metadata, texts: ReadonlyMap<number, CategoryNames>): InputMaps {
   const { schema, scale = 1, storage } = facts;
   const means = new Map(schema?.features.map((one) => [one.to, 'mean' in one ? one.mean : NaN]));
@@ -36,10 +48,12 @@ function createInputMaps(facts: Metadata, texts: ReadonlyMap<number, CategoryNam
   numbers.sort((a, b) => a - b);
   // XGBoost reads the entries that a sparse matrix leaves out as missing values.
   const absent = storage === 'csr' && schema === undefined ? 0 : NaN;
+  const restorers = createThresholdRestorers(schema);
   // A scaled pixel is rounded, and may then lie on the threshold.
   const factor = scale === 1 ? 1 : (1 + 2 ** -22) / scale;
   return {
-    restoreThreshold: (value) => factor * value,
+    restoreThreshold: (value, column) =>
+      restorers.has(column) ? narrowThreshold(restorers.get(column)!(value)) : factor * value,
     getFill: (column) => means.get(column) ?? absent,
     listCodes(column) {
       const { names, realCount = 0 } = texts.get(column) ?? {};
@@ -77,6 +91,13 @@ function encodeCategories(
 /** @throws ERR_CONFIG for a node that XGBoost cannot express */
 function checkNodes(facts: Metadata, trees: readonly TreeView[]): void {
   const offsets = new Map(listOffsets(facts).map((entry) => [entry.column, entry]));
+  for (const feature of facts.schema?.features ?? []) {
+    // From here on, float32 lacks some integers.
+    const offset = getThresholds(feature)?.find(
+      (x) => Math.abs(x) >= 2 ** 24 && Math.abs(x) < f32Max,
+    );
+    if (offset !== undefined) offsets.set(feature.to, { column: feature.to, offset });
+  }
   for (const tree of trees) {
     for (let node = 0; node < tree.nodes; node++) {
       const column = tree.column(node);

@@ -1,6 +1,7 @@
 // Appends the columns of a model's encodings (../encodings.ts) to rows, a chunk at a time. The kernels that walk trees
-// then read them like any other column.
+// then read them like any other column. Sparse rows whose absent entries are missing become dense first.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { createRowFiller, hasMissingEntries } from '../../../engine/dataset/rows/absent.ts';
 import type { RowBlock } from '../../../engine/dataset/rows/block-source.ts';
 import { readAddress, writeAddress } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -34,6 +35,7 @@ export function takeTrainingBins(
 
 /** The storage, columns and scale of the extended rows. */
 export function extendShape(arena: Arena, data: Samples, encodings?: RowEncodings): Samples {
+  if (hasMissingEntries(data)) data = { ...data, storage: 'f32' };
   if (encodings === undefined) return data;
   const columns = data.columns + listEncodings(arena, encodings).length;
   return { ...data, columns, storage: data.storage === 'csr' ? 'csr' : 'f32', scale: 1 };
@@ -91,6 +93,12 @@ export function createRowExtender(
     maxRows,
   }: { readonly encodings: RowEncodings | undefined; readonly maxRows: number },
 ): (chunk: RowBlock) => number {
+  if (hasMissingEntries(data)) {
+    const fill = createRowFiller(arena, data.columns, maxRows);
+    const extend = createRowExtender(arena, { ...data, storage: 'f32' }, { encodings, maxRows });
+    return (chunk) =>
+      extend({ ...chunk, directory: fill(chunk.directory, chunk.last - chunk.first) });
+  }
   if (encodings === undefined) return ({ directory }) => directory;
   const list: readonly Encoding[] = listEncodings(arena, encodings);
   const { at: trainedAt = 0, columns: trained = 0 } = encodings.trainingBins ?? {};

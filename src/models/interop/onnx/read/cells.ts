@@ -24,11 +24,14 @@ function impute(
         return throwUnsupported(operation, 'imputes columns that were already transformed');
       }
       const codes = code === undefined || Number.isNaN(code) ? {} : { codes: [code] };
-      return sourceColumn({
-        ...source,
-        ...codes,
-        ...(!Number.isNaN(fill(i)) && { fill: fill(i) }),
-      });
+      return sourceColumn(
+        {
+          ...source,
+          ...codes,
+          ...(!Number.isNaN(fill(i)) && { fill: fill(i) }),
+        },
+        column,
+      );
     }),
   );
 }
@@ -137,7 +140,7 @@ export const where: OperatorReader = ([test, then, other], operation) => {
       const [gap, [input] = []] = [tests[i], soleSource(column)];
       const isCode = gap?.kind === 'gap' && gap.code !== undefined && Number.isNaN(fill(i));
       if (!isCode || input?.kind !== 'number') return throwUnsupported(operation);
-      return sourceColumn({ ...input, codes: [...(input.codes ?? []), gap.code] });
+      return sourceColumn({ ...input, codes: [...(input.codes ?? []), gap.code] }, column);
     }),
   );
 };

@@ -10,9 +10,10 @@ export type Leaf = ReadonlyMap<number, number>;
 
 export type Branch = {
   readonly column: number;
-  /** The node's condition: x ≤ `most`, or x = `only`. */
+  /** The node's condition: x ≤ `most`, x < `most` if it is strict, or x is one of `only`. */
   readonly most?: number;
-  readonly only?: number;
+  readonly isStrict?: boolean;
+  readonly only?: readonly number[];
   /** Next node if the condition is true, and if it is false. */
   readonly yes: number;
   readonly no: number;
@@ -50,11 +51,44 @@ export type Source =
   /** Σ x² over some columns, a part of a distance. */
   | { readonly kind: 'squares'; readonly columns: readonly Column[] };
 
-export type Column = { readonly intercept: number; readonly terms: ReadonlyMap<Source, number> };
+/** How a runtime computes a column from its one source, with every rounding. Trees may have a threshold on such a value. */
+export type Arithmetic = {
+  readonly type: 'single' | 'double' | 'integer';
+  readonly compute: (x: number) => number;
+};
 
-export const sourceColumn = (source: Source): Column => ({
+export type Column = {
+  readonly intercept: number;
+  readonly terms: ReadonlyMap<Source, number>;
+  readonly arithmetic?: Arithmetic | undefined;
+};
+
+/** Appends a step, whose result has the type of its input unless `type` gives another. */
+export function appendStep(
+  before: Arithmetic | undefined,
+  step: (x: number) => number,
+  type = before?.type,
+): Arithmetic | undefined {
+  const round = type === 'single' ? Math.fround : Number;
+  return before && { type: type!, compute: (x) => round(step(before.compute(x))) };
+}
+
+export const readsInput = (type: Arithmetic['type']): Arithmetic => ({
+  type,
+  compute: type === 'single' ? Math.fround : Number,
+});
+
+/** Operators for tables convert integers to float32. */
+export const widenIntegers = (before: Arithmetic | undefined) =>
+  before?.type === 'integer' ? appendStep(before, Number, 'single') : before;
+
+export const sourceColumn = (
+  source: Source,
+  { arithmetic }: Pick<Column, 'arithmetic'> = { arithmetic: readsInput('single') },
+): Column => ({
   intercept: 0,
   terms: new Map([[source, 1]]),
+  arithmetic,
 });
 
 export const zero: Column = { intercept: 0, terms: new Map() };

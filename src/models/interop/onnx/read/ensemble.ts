@@ -1,23 +1,32 @@
-// Reads the trees of ONNX's TreeEnsembleClassifier and TreeEnsembleRegressor. Their attributes are parallel lists: one
-// set with an element per node, and one with an element per contribution of a leaf to a score.
+// Reads the trees of ONNX's TreeEnsembleClassifier and TreeEnsembleRegressor, and of TreeEnsemble, which replaces them in
+// opset 5. Their attributes are parallel lists: one set with an element per node, and one with an element per contribution
+// of a leaf to a score.
 import { isMap } from '../../../../base/built-ins.ts';
-import { nextFloat } from '../../foreign-trees.ts';
 import type { Attributes } from './file.ts';
 import type { Leaf, Branch, Tree } from './columns.ts';
 
 export const isLeaf = (node: Leaf | Branch): node is Leaf => isMap(node);
 
-type Comparison = (value: number) => Pick<Branch, 'most' | 'only'> & { readonly swapped?: true };
+/** ONNX's comparisons, in the order of their numbers in opset 5. */
+const modeNames = ['LEQ', 'LT', 'GTE', 'GT', 'EQ', 'NEQ', 'MEMBER'].map((mode) => `BRANCH_${mode}`);
 
-/** Maps ONNX's comparisons to x ≤ `most` or x = `only`. `swapped` negates the test by swapping the children. */
-const comparisons: Readonly<Record<string, Comparison>> = {
-  BRANCH_LEQ: (value) => ({ most: value }),
-  BRANCH_LT: (value) => ({ most: nextFloat(value, -1) }),
-  BRANCH_GT: (value) => ({ most: value, swapped: true }),
-  BRANCH_GTE: (value) => ({ most: nextFloat(value, -1), swapped: true }),
-  BRANCH_EQ: (value) => ({ only: value }),
-  BRANCH_NEQ: (value) => ({ only: value, swapped: true }),
+type StoredBranch = Pick<Branch, 'column' | 'yes' | 'no' | 'missingYes'> & {
+  readonly mode: string | undefined;
+  /** The threshold, or the members of a set. */
+  readonly values: readonly number[];
 };
+
+/** A comparison that a `Branch` lacks becomes its opposite, with the children swapped. @throws RangeError */
+function toBranch({ mode = '', values, ...node }: StoredBranch): Branch {
+  if (!modeNames.includes(mode)) throw new RangeError(`it has nodes of type ${mode}`);
+  const condition = /_[LG]/.test(mode)
+    ? { most: values[0]!, isStrict: /_(LT|GTE)$/.test(mode) }
+    : { only: values };
+  if (!/_[GN]/.test(mode)) return { ...node, ...condition };
+  // NaN differs from every number.
+  const missingYes = !node.missingYes && mode !== 'BRANCH_NEQ';
+  return { ...node, ...condition, yes: node.no, no: node.yes, missingYes };
+}
 
 /** Reads a list of numbers, which may instead be stored as a double-precision tensor. */
 export const readPreciseNumbers = (attributes: Attributes, name: string) => {
@@ -54,17 +63,14 @@ export function readOnnxTrees(attributes: Attributes, kind: 'class' | 'target'):
     const at = indexByKey.get(key(tree, id));
     if (at === undefined) throw new RangeError(`tree ${tree} has no node ${id}`);
     if (modes[at] === 'LEAF') return leaves.get(key(tree, id)) ?? new Map<number, number>();
-    const comparison = comparisons[modes[at] ?? ''];
-    if (comparison === undefined) throw new RangeError(`it has nodes of type ${modes[at]}`);
-    const { swapped = false, ...condition } = comparison(values[at] ?? 0);
-    const children = [yes[at] ?? 0, no[at] ?? 0] as const;
-    return {
-      ...condition,
+    return toBranch({
+      mode: modes[at],
+      values: [values[at] ?? 0],
       column: columns[at] ?? 0,
-      yes: children[Number(swapped)]!,
-      no: children[1 - Number(swapped)]!,
-      missingYes: (missing[at] === 1) !== swapped,
-    };
+      yes: yes[at] ?? 0,
+      no: no[at] ?? 0,
+      missingYes: missing[at] === 1,
+    });
   };
   const byTree = new Map<number, { readonly root: number; size: number }>();
   treeIds.forEach((tree, i) => {
@@ -73,4 +79,38 @@ export function readOnnxTrees(attributes: Attributes, kind: 'class' | 'target'):
     else entry.size += 1;
   });
   return [...byTree].map(([tree, entry]) => ({ ...entry, readNode: (id) => open(tree, id) }));
+}
+
+/** The trees of TreeEnsemble. It numbers leaves apart from splits: leaf i becomes node −1 − i. */
+export function readTreeEnsemble({ numbers }: Attributes): readonly Tree[] {
+  const [modes, columns, splits, missing] = [
+    'modes',
+    'featureids',
+    'splits',
+    'missing_value_tracks_true',
+  ].map((name) => numbers(`nodes_${name}`));
+  const [yes, no] = ['true', 'false'].map((side) => {
+    const areLeaves = numbers(`nodes_${side}leafs`);
+    return numbers(`nodes_${side}nodeids`).map((id, at) => (areLeaves[at] ? -1 - id : id));
+  });
+  const [scores, weights, members] = ['leaf_targetids', 'leaf_weights', 'membership_values'].map(
+    numbers,
+  );
+  // The sets follow each other in the order of their nodes, and NaN ends each.
+  let next = 0;
+  const branches = modes!.map((code, at) => {
+    const mode = modeNames[code] ?? String(code);
+    const values = mode === 'BRANCH_MEMBER' ? [] : [splits![at] ?? 0];
+    while (mode === 'BRANCH_MEMBER' && !Number.isNaN(members![next++] ?? NaN))
+      values.push(members![next - 1]!);
+    const children = { yes: yes![at] ?? 0, no: no![at] ?? 0, missingYes: missing![at] === 1 };
+    return toBranch({ mode, values, column: columns![at] ?? 0, ...children });
+  });
+  const leaves = weights!.map((weight, at): Leaf => new Map([[scores![at] ?? 0, weight]]));
+  const readNode = (id: number) => {
+    const node = id < 0 ? leaves[-1 - id] : branches[id];
+    if (node === undefined) throw new RangeError(`its trees have no node ${id}`);
+    return node;
+  };
+  return numbers('tree_roots').map((root) => ({ root, size: 2 * branches.length + 1, readNode }));
 }

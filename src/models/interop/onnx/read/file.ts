@@ -27,6 +27,7 @@ export type Input = {
   readonly name: string;
   readonly isText: boolean;
   readonly isInteger: boolean;
+  readonly isDouble: boolean;
   /** Undefined if the file does not state the number. */
   readonly columns: number | undefined;
 };
@@ -40,7 +41,7 @@ export type OnnxFile = {
 
 /** Codes of the tensors' types. */
 const typeCodes = { single: 1, text: 8, double: 11 } as const;
-const integerBytes: Readonly<Record<number, 1 | 4 | 8>> = { 6: 4, 7: 8, 9: 1 };
+const integerBytes: Readonly<Record<number, 1 | 4 | 8>> = { 2: 1, 6: 4, 7: 8, 9: 1 };
 
 function rawNumbers(bytes: Uint8Array, type: number): readonly number[] {
   if (type === typeCodes.single) return decodeFloats(bytes);
@@ -97,6 +98,7 @@ function readInput(input: Message): Input {
     name: input.texts(1)[0] ?? '',
     isText: type === typeCodes.text,
     isInteger: type in integerBytes,
+    isDouble: type === typeCodes.double,
     columns: columns !== undefined && columns > 0 ? columns : undefined,
   };
 }

@@ -1,6 +1,6 @@
 // Operators that are whole models: linear models and trees.
 import { zero, weightedSum, type Column, type Source } from './columns.ts';
-import { readPreciseNumbers, readOnnxTrees } from './ensemble.ts';
+import { readPreciseNumbers, readOnnxTrees, readTreeEnsemble } from './ensemble.ts';
 import type { Operation } from './file.ts';
 import {
   columns,
@@ -63,19 +63,22 @@ export const linearRegressor: OperatorReader = ([value], operation) => {
     : throwUnsupported(operation, `ends with ${postTransform}`);
 };
 
-/** Scores of trees. */
+/** Scores of trees. `kind`: the prefix of the operator's leaf attributes. */
 function readTreeScores(
   value: Value | undefined,
-  { kind, count }: { readonly kind: 'class' | 'target'; readonly count: number },
+  { kind, count }: { readonly kind: 'class' | 'target' | 'leaf'; readonly count: number },
   operation: Operation,
 ): readonly Column[] {
   const { attributes } = operation;
-  const aggregate = attributes.text('aggregate_function') ?? 'SUM';
+  const aggregate =
+    kind === 'leaf'
+      ? ['AVERAGE', 'SUM', 'MIN', 'MAX'][attributes.number('aggregate_function') ?? 1]
+      : (attributes.text('aggregate_function') ?? 'SUM');
   if (aggregate !== 'SUM' && aggregate !== 'AVERAGE')
     return throwUnsupported(operation, `takes the ${aggregate}`);
   const ensemble = {
     columns: expectColumns(value, operation),
-    trees: readOnnxTrees(attributes, kind),
+    trees: kind === 'leaf' ? readTreeEnsemble(attributes) : readOnnxTrees(attributes, kind),
   };
   const bases = readPreciseNumbers(attributes, 'base_values');
   const weight = aggregate === 'SUM' ? 1 : 1 / ensemble.trees.length;
@@ -108,4 +111,12 @@ export const treeRegressor: OperatorReader = ([value], operation) => {
   const postTransform = operation.attributes.text('post_transform') ?? 'NONE';
   if (postTransform !== 'NONE') return throwUnsupported(operation, `ends with ${postTransform}`);
   return columns(readTreeScores(value, { kind: 'target', count }, operation));
+};
+
+export const treeEnsemble: OperatorReader = ([value], operation) => {
+  const count = operation.attributes.number('n_targets') ?? 1;
+  // ONNX Runtime takes the number of softmax for that of the sigmoid.
+  if ((operation.attributes.number('post_transform') ?? 0) !== 0)
+    return throwUnsupported(operation, 'has a post_transform, on which runtimes disagree');
+  return columns(readTreeScores(value, { kind: 'leaf', count }, operation));
 };

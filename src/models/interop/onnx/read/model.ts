@@ -12,6 +12,7 @@ import type { TrainedModel } from '../../../core/model.ts';
 import type { TreesMetadata } from '../../../trees/stored.ts';
 import {
   areOpposite,
+  readsInput,
   sourceColumn,
   soleSource,
   weightedSum,
@@ -66,11 +67,15 @@ function bindInputs(file: OnnxFile) {
   const table: TableColumn[] = [];
   const values = new Map<string, Value>(file.constants);
   for (const input of file.inputs) {
-    const { name, isText, isInteger } = input;
+    const { name, isText, isInteger, isDouble } = input;
     const width = input.columns ?? inferInputWidth(input, file);
     const indices = Array.from({ length: width }, (_, i) => table.length + i);
-    for (const _ of indices) table.push({ name: width === 1 ? name : '', isText, isInteger });
-    const columns = indices.map((at) => sourceColumn({ kind: 'number', input: at, isInteger }));
+    for (const _ of indices)
+      table.push({ name: width === 1 ? name : '', isText, isInteger, isDouble });
+    const arithmetic = readsInput(isInteger ? 'integer' : isDouble ? 'double' : 'single');
+    const columns = indices.map((at) =>
+      sourceColumn({ kind: 'number', input: at, isInteger }, { arithmetic }),
+    );
     values.set(name, isText ? { kind: 'texts', inputs: indices } : { kind: 'columns', columns });
   }
   return { table, values };
@@ -236,7 +241,7 @@ function readTrees(table: readonly TableColumn[], spec: OutputSpec): ImportedMod
   const outputs = scores.length;
   // The base value goes into the fact `offset` for regression, and into the first tree for classification.
   const start = (k: number) => (classes.length === 0 ? 0 : scores[k]!.intercept);
-  const values = convertTrees(ensemble, {
+  const { values, schema } = convertTrees(ensemble, {
     scores,
     columns,
     convertLeaf(contributions, tree) {
@@ -246,7 +251,7 @@ function readTrees(table: readonly TableColumn[], spec: OutputSpec): ImportedMod
     },
   });
   const facts: TreesMetadata & Readonly<Record<string, unknown>> = {
-    ...schemaMetadata(columns.schema),
+    ...schemaMetadata(schema),
     task: classes.length === 0 ? 'regression' : 'classification',
     link: isVoted ? 'votes' : second === undefined ? links[how] : 'logistic',
     classes,

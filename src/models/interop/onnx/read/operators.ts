@@ -1,16 +1,24 @@
 // The supported operators. Each is evaluated symbolically: it maps the `Value`s of its inputs to its outputs'.
 import {
+  appendStep,
   areOpposite,
   sourceColumn,
   zero,
   soleSource,
   weightedSum,
+  widenIntegers,
   type Column,
   type Source,
 } from './columns.ts';
 import type { Constant, Operation } from './file.ts';
 import { equal, imputer, isMissing, labelEncoder, oneHot, where } from './cells.ts';
-import { linearClassifier, linearRegressor, treeClassifier, treeRegressor } from './learners.ts';
+import {
+  linearClassifier,
+  linearRegressor,
+  treeClassifier,
+  treeEnsemble,
+  treeRegressor,
+} from './learners.ts';
 import {
   broadcastItem,
   columns,
@@ -31,9 +39,11 @@ const fractional = [1, 10, 11];
 /** An input minus a constant that is then rounded to float32 is a column with an offset, which keeps its digits. */
 function takeOffset(column: Column): Column {
   const [source, weight] = soleSource(column) ?? [];
-  if (source?.kind !== 'number' || weight !== 1 || column.intercept === 0) return column;
-  const isInput = source.fill === undefined && source.offset === undefined;
-  return isInput ? sourceColumn({ ...source, offset: -column.intercept }) : column;
+  const { intercept, arithmetic } = column;
+  const isShifted = weight === 1 && intercept !== 0 && arithmetic?.type !== 'single';
+  if (isShifted && source?.kind === 'number' && (source.fill ?? source.offset) === undefined)
+    return sourceColumn({ ...source, offset: -intercept });
+  return { ...column, arithmetic: appendStep(arithmetic, Number, 'single') };
 }
 
 /** A cast to an integer type would truncate, so it is only allowed for integer inputs. */
@@ -49,6 +59,10 @@ const cast: OperatorReader = ([value], operation) => {
   }
   if (value?.kind === 'columns' && operation.attributes.number('to') === types.single) {
     return columns(value.columns.map(takeOffset));
+  }
+  if (value?.kind === 'columns' && operation.attributes.number('to') === types.double) {
+    const widen = ({ arithmetic }: Column) => appendStep(arithmetic, Number, 'double');
+    return columns(value.columns.map((column) => ({ ...column, arithmetic: widen(column) })));
   }
   return identity([value], operation);
 };
@@ -69,12 +83,35 @@ const requireColumnAxis =
       ? throwUnsupported(operation, 'works across rows (axis 0)')
       : read(inputs, operation);
 
-/** Columns times `scale`, plus `start`. */
-const scaled = (
-  all: readonly Column[],
-  scale: (i: number) => number,
-  start: (i: number) => number = () => 0,
-) => columns(all.map((column, i) => weightedSum([column], [scale(i)], start(i))));
+/** A column after an increasing or decreasing linear step. */
+const applyStep = (column: Column, step: (x: number) => number, slope: number): Column => ({
+  ...weightedSum([column], [slope], step(0)),
+  arithmetic: appendStep(column.arithmetic, step),
+});
+
+const scale = (all: readonly Column[], { numbers }: Constant, by: 1 | -1) =>
+  columns(
+    all.map((column, i) => {
+      const factor = broadcastItem(numbers, i, 1);
+      return applyStep(column, (x) => (by === 1 ? x * factor : x / factor), factor ** by);
+    }),
+  );
+
+const scaler: OperatorReader = ([value], operation) => {
+  const [offsets, scales] = ['offset', 'scale'].map(operation.attributes.numbers);
+  return columns(
+    expectColumns(value, operation).map((column, i) => {
+      const [offset, factor] = [broadcastItem(offsets!, i, 0), broadcastItem(scales!, i, 1)];
+      const input = { ...column, arithmetic: widenIntegers(column.arithmetic) };
+      const scaled = applyStep(
+        applyStep(input, (x) => x - offset, 1),
+        (x) => x * factor,
+        factor,
+      );
+      return { ...scaled, arithmetic: appendStep(scaled.arithmetic, Number, 'single') };
+    }),
+  );
+};
 
 /** a + by · b, column by column; a single column is broadcast. */
 function add(by: 1 | -1): OperatorReader {
@@ -91,7 +128,12 @@ function add(by: 1 | -1): OperatorReader {
     const at = (all: readonly Column[], i: number) => all[all.length === 1 ? 0 : i] ?? zero;
     const length = Math.max(left.length, right.length);
     return columns(
-      Array.from({ length }, (_, i) => weightedSum([at(left, i), at(right, i)], [1, by])),
+      Array.from({ length }, (_, i) => {
+        const [p, q] = [at(left, i), at(right, i)];
+        if (q.terms.size === 0) return applyStep(p, (x) => x + by * q.intercept, 1);
+        if (p.terms.size === 0) return applyStep(q, (x) => p.intercept + by * x, by);
+        return weightedSum([p, q], [1, by]);
+      }),
     );
   };
 }
@@ -117,17 +159,14 @@ function subtractCentres(value: Value | undefined, points: Constant, operation: 
 
 const multiply: OperatorReader = ([a, b], operation) => {
   const [value, constant] = isNumericConstant(b) ? [a, b] : [b, a];
-  if (isNumericConstant(constant)) {
-    return scaled(expectColumns(value, operation), (i) => broadcastItem(constant.numbers, i, 1));
-  }
+  if (isNumericConstant(constant)) return scale(expectColumns(value, operation), constant, 1);
   // The only supported product of two columns is the signed square of a score, s · |s|.
   if (b?.kind === 'number' && b.transform === 'size') return [{ ...b, transform: 'square' }];
   return throwUnsupported(operation, 'multiplies columns');
 };
 
 const divide: OperatorReader = ([value, by], operation) => {
-  if (isNumericConstant(by))
-    return scaled(expectColumns(value, operation), (i) => 1 / broadcastItem(by.numbers, i, 1));
+  if (isNumericConstant(by)) return scale(expectColumns(value, operation), by, -1);
   // This divides probabilities by their sum: `reduceSum` represents the sum by the probabilities themselves.
   if (value?.kind === 'shares' && by === value) return [{ ...value, transform: 'apart' }];
   return throwUnsupported(operation, 'divides columns');
@@ -257,6 +296,7 @@ export const operators: Readonly<Record<string, OperatorReader>> = {
   LinearRegressor: linearRegressor,
   TreeEnsembleClassifier: treeClassifier,
   TreeEnsembleRegressor: treeRegressor,
+  TreeEnsemble: treeEnsemble,
   Sigmoid: sigmoid,
   Exp: unaryOperator('exp'),
   Softplus: unaryOperator('softplus'),
@@ -277,18 +317,7 @@ export const operators: Readonly<Record<string, OperatorReader>> = {
     const areDistances = expectColumns(value, operation).every(isDistance);
     return areDistances ? identity([value], operation) : throwUnsupported(operation);
   },
-  Scaler: ([value], operation) => {
-    const [offsets, scales] = [
-      operation.attributes.numbers('offset'),
-      operation.attributes.numbers('scale'),
-    ];
-    const scale = (i: number) => broadcastItem(scales, i, 1);
-    return scaled(
-      expectColumns(value, operation),
-      scale,
-      (i) => -broadcastItem(offsets, i, 0) * scale(i),
-    );
-  },
+  Scaler: scaler,
   Softmax: rejectRowAxis(([value], operation) => [
     { kind: 'shares', transform: 'softmax', scores: expectColumns(value, operation) },
   ]),

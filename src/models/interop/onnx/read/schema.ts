@@ -8,6 +8,7 @@ export type TableColumn = {
   readonly name: string;
   readonly isText: boolean;
   readonly isInteger: boolean;
+  readonly isDouble: boolean;
 };
 
 type ColumnUsage = {
@@ -27,6 +28,8 @@ export type Columns = {
   readonly findFeature: (source: Source) => number;
   /** The index of a category in its column. */
   readonly findCode: (input: number, text: string) => number;
+  /** The features whose inputs have more digits than float32, and keep them. */
+  readonly precise: ReadonlySet<number>;
 };
 
 const conflict = (name: string) =>
@@ -143,9 +146,14 @@ export function planColumns(
     decimal: '.',
     dayFirst: true,
   };
+  const isPrecise = (feature: FeatureColumn) =>
+    feature.kind === 'number' &&
+    feature.offset === undefined &&
+    (table[feature.at]!.isDouble || table[feature.at]!.isInteger);
   return {
     schema,
     findCode,
+    precise: new Set(features.filter(isPrecise).map(({ to }) => to)),
     findFeature(source) {
       const feature = 'input' in source ? byPosition.get(source.input) : undefined;
       if (feature === undefined || !('input' in source)) return -1;

@@ -1,9 +1,12 @@
 // Converts an ONNX tree ensemble to this library's nodes. Operations after the trees are folded into the leaves, and
 // operations before them into the thresholds.
 import { throwConfigError } from '../../../../base/errors.ts';
-import { collectTrees, floorToFloat, nextFloat, type ForeignTree } from '../../foreign-trees.ts';
+import type { FeatureColumn } from '../../../../engine/dataset/schema.ts';
+import { collectTrees, type ForeignTree } from '../../foreign-trees.ts';
+import { findBoundary } from '../../inputs.ts';
 import {
   soleSource,
+  widenIntegers,
   type Column,
   type Source,
   type Branch,
@@ -45,14 +48,14 @@ type Split = {
  * Merges a chain of nodes into one split by a set of categories. Each node of the chain tests for one category, and
  * all have the same "yes" child.
  */
-function mergeChain(branch: Branch & { readonly only: number }, { readNode }: Tree) {
-  const codes = [branch.only];
+function mergeChain(branch: Branch & { readonly only: readonly number[] }, { readNode }: Tree) {
+  const codes = [...branch.only];
   let { no } = branch;
   for (let next = readNode(no); !isLeaf(next) && next.only !== undefined; next = readNode(no)) {
     const { column, yes, missingYes } = next;
     const isSame = column === branch.column && yes === branch.yes;
     if (!isSame || missingYes !== branch.missingYes) break;
-    codes.push(next.only);
+    codes.push(...next.only);
     ({ no } = next);
   }
   return { codes, no };
@@ -67,16 +70,19 @@ function convertSplit(
     columns,
   }: { readonly tree: Tree; readonly column: Column; readonly columns: Columns },
 ): Split | number {
-  const { yes, no, most = NaN, only } = branch;
+  const { yes, no, most = NaN, only, isStrict } = branch;
+  const passes = (x: number) => (only ? only.includes(x) : isStrict ? x < most : x <= most);
   const [source, weight] = soleSource(column) ?? [];
   if (source === undefined || weight === undefined) {
     if (column.terms.size > 0) return throwConfigError('its trees compare sums of columns');
-    return column.intercept <= most ? yes : no;
+    return passes(column.intercept) ? yes : no;
   }
   const at = columns.findFeature(source);
+  const { compute = (x: number) => weight * x + column.intercept } =
+    widenIntegers(column.arithmetic) ?? {};
   if (source.kind === 'category' || source.kind === 'gap') {
-    const [isIn, isOut] = [weight + column.intercept <= most, column.intercept <= most];
-    if (source.kind === 'gap' || source.text === undefined || only !== undefined) {
+    const [isIn, isOut] = [passes(compute(1)), passes(compute(0))];
+    if (source.kind === 'gap' || source.text === undefined) {
       return throwConfigError('its trees split on whether a value is missing');
     }
     if (isIn === isOut) return isIn ? yes : no;
@@ -88,20 +94,29 @@ function convertSplit(
       children,
     };
   }
-  const missingLeft = branch.missingYes;
+  // A missing value takes the way of the number that the file imputes.
+  const fill = source.kind === 'number' ? source.fill : undefined;
+  const missingLeft = fill === undefined ? branch.missingYes : passes(compute(fill));
   if (only !== undefined) {
-    if (source.kind !== 'code' || weight !== 1)
-      return throwConfigError('its trees test numbers for equality');
     const { codes, no: last } = mergeChain({ ...branch, only }, tree);
+    // A set takes 2.5 for 2.
+    const isWhole =
+      source.kind === 'number' &&
+      source.isInteger &&
+      column.intercept === 0 &&
+      codes.every((code) => Number.isInteger(code) && code >= 0 && code < 2 ** 24);
+    if ((source.kind !== 'code' && !isWhole) || weight !== 1)
+      return throwConfigError('its trees test numbers for equality');
     // −1 stands for an empty set, as no category has this number.
     const left = codes.map((code) => code - column.intercept).filter((code) => code >= 0);
     return { column: at, left, missingLeft, children: [yes, last] };
   }
-  const isPlain = weight === 1 && column.intercept === 0;
-  const end = isPlain ? most : (most - column.intercept) / weight;
-  if (weight > 0) return { column: at, left: floorToFloat(end), missingLeft, children: [yes, no] };
-  const below = floorToFloat(end);
-  const left = below < end ? below : nextFloat(below, -1);
+  const left = findBoundary(
+    (x) => passes(compute(x)) === weight > 0,
+    (most - column.intercept) / weight,
+    columns.precise.has(at) ? Number : Math.fround,
+  );
+  if (weight > 0) return { column: at, left, missingLeft, children: [yes, no] };
   return { column: at, left, missingLeft: !missingLeft, children: [no, yes] };
 }
 
@@ -157,7 +172,13 @@ export function convertTrees(
       },
     };
   });
-  return collectTrees(converted);
+  const { values, thresholds } = collectTrees(converted, (column) => columns.precise.has(column));
+  const features = columns.schema.features.map((feature): FeatureColumn => {
+    if (feature.kind !== 'number' || feature.offset !== undefined) return feature;
+    const { mean: _, ...unfilled } = feature;
+    return { ...unfilled, thresholds: thresholds.get(feature.to) ?? [] };
+  });
+  return { values, schema: { ...columns.schema, features } };
 }
 
 /** Sources of the columns that an ensemble compares. */
