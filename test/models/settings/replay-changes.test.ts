@@ -156,10 +156,14 @@ test('costs choose the threshold of a replay again if its probabilities may diff
       await P.train({ model: 'logistic', data: path, out: join(folder, out), threads: 1, ...more });
       return ((await P.load(join(folder, out))) as P.ClassificationModel).threshold;
     };
-    const [strong, weak] = [await train('a', own), await train('b', { ...own, C: 1e-4 })];
+    const [{ costs }, options] = [own, { C: 1e-4 }];
+    const [strong, weak] = [
+      await train('a', { costs, options: { C: 1 } }),
+      await train('b', { costs, options }),
+    ];
     assert.is.not(strong, weak);
     assert.is(await train('c', { settings: join(folder, 'a') }), strong);
-    assert.is(await train('d', { settings: join(folder, 'c'), C: 1e-4 }), weak);
+    assert.is(await train('d', { settings: join(folder, 'c'), options }), weak);
   });
 });
 
