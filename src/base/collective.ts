@@ -23,7 +23,15 @@ export type Communicator = {
   allGather<T>(value: T): Promise<readonly T[]>;
   /** Sends each host its own message, in one round. Both lists are by rank. */
   allToAll(messages: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
+  /**
+   * Rank 0's plain data, on all hosts; the others pass `undefined`. With `isDeferred` it takes no round of its own: rank 0 goes on,
+   * and the others wait until it needs a round. So defer it only if they have nothing to do until then.
+   */
+  broadcast<T>(root: { readonly value: T } | undefined, options?: BroadcastOptions): Promise<T>;
 };
+
+export type BroadcastOptions = { readonly isDeferred?: boolean };
+type Rounds = Pick<Communicator, 'gather' | 'allToAll'>;
 
 const gatherSingle = <T>(value: T): Promise<readonly T[]> => Promise.resolve([value]);
 
@@ -31,6 +39,7 @@ export const singleHostComm: Communicator = {
   gather: gatherSingle,
   allGather: gatherSingle,
   allToAll: (messages) => Promise.resolve(messages),
+  broadcast: (root) => Promise.resolve(root!.value),
 };
 
 /** Tags a message as a value or a fault. The tag is the last byte, so that the payload stays aligned. */
@@ -89,25 +98,46 @@ export async function broadcast<T>(world: World, compute: () => Promise<T>): Pro
   return value;
 }
 
-/**
- * Rank 0's plain data, on all hosts; the others pass `undefined`. It scatters a long message, whose shards the hosts then
- * all-gather, so its traffic does not grow with the hosts.
- */
-export async function broadcastValue<T>(
-  comm: Communicator,
-  root: { readonly value: T } | undefined,
-): Promise<T> {
-  if (comm === singleHostComm) return root!.value;
-  const empty = new Uint8Array(0);
-  const bytes = root ? encode(root.value) : empty;
-  const hosts = await comm.gather(bytes.length <= limits.relayedBytesMax ? bytes : empty);
-  if (hosts[0]!.length > 0) return decode(hosts[0]!) as T;
+/** Rank 0's bytes. It scatters a long message, whose shards the hosts then all-gather, so its traffic does not grow with the hosts. */
+async function broadcastBytes(rounds: Rounds, bytes: Uint8Array): Promise<Uint8Array> {
+  const hosts = await rounds.gather(
+    bytes.length <= limits.relayedBytesMax ? bytes : new Uint8Array(0),
+  );
+  if (hosts[0]!.length > 0) return hosts[0]!;
   const shards = hosts.map((_, host) => {
     const { first, last } = splitRange(bytes.length, hosts.length, host);
     return bytes.subarray(first, last);
   });
-  const [own] = await comm.allToAll(shards);
-  return decode(concatArrays(await comm.gather(own!), Uint8Array)) as T;
+  const [own] = await rounds.allToAll(shards);
+  return concatArrays(await rounds.gather(own!), Uint8Array);
+}
+
+/** Adds broadcasts to the rounds of a collective. `flush` sends the deferred ones, as every round does first. */
+function createCommunicator(rounds: Rounds) {
+  /** Encoded values that rank 0 has not sent yet, and that another host has not asked for yet. */
+  const [unsent, unread]: [Uint8Array[], Uint8Array[]] = [[], []];
+  const flush = async () => unsent.length > 0 && broadcastBytes(rounds, encode(unsent.splice(0)));
+  const afterFlush = <T>(round: () => Promise<T>) =>
+    unsent.length > 0 ? flush().then(round) : round();
+  const gather: Rounds['gather'] = (bytes, only) => afterFlush(() => rounds.gather(bytes, only));
+  const comm: Communicator = {
+    gather,
+    allToAll: (messages) => afterFlush(() => rounds.allToAll(messages)),
+    allGather: <T>(value: T) =>
+      markClosed(gather(encode(value)).then((all) => all.map((bytes) => decode(bytes) as T))),
+    async broadcast<T>(root: { readonly value: T } | undefined, { isDeferred = false } = {}) {
+      if (root === undefined) {
+        if (unread.length === 0)
+          unread.push(...(decode(await broadcastBytes(rounds, new Uint8Array(0))) as Uint8Array[]));
+        return decode(unread.shift()!) as T;
+      }
+      const bytes = encode(root.value);
+      unsent.push(bytes);
+      if (!isDeferred) await flush();
+      return decode(bytes) as T;
+    },
+  };
+  return { comm, flush };
 }
 
 /**
@@ -205,15 +235,18 @@ export async function allReduceList<Item>(
   comm: Communicator,
   { items, merge }: { items: readonly Item[]; merge(byHost: readonly Item[]): Item },
 ): Promise<readonly Item[]> {
+  const mergeAll = (hosts: readonly (readonly Item[])[]) =>
+    hosts[0]!.map((_, i) => merge(hosts.map((host) => host[i]!)));
+  // Two hosts send the same bytes either way.
+  if (size === 2) return comm.allGather(items).then(mergeAll);
   const encodeShard = (_: number, host: number) => {
     const { first, last } = splitRange(items.length, size, host);
     return encode(items.slice(first, last));
   };
   // Locals of this function would keep every host's message until the end.
-  const merged = await comm.allToAll(threads.map(encodeShard)).then((received) => {
-    const hosts = received.map((bytes) => decode(bytes) as readonly Item[]);
-    return hosts[0]!.map((_, i) => merge(hosts.map((host) => host[i]!)));
-  });
+  const merged = await comm
+    .allToAll(threads.map(encodeShard))
+    .then((received) => mergeAll(received.map((bytes) => decode(bytes) as readonly Item[])));
   return (await comm.allGather(merged)).flat(1);
 }
 
@@ -298,11 +331,11 @@ export async function collective<T>(
             to === only || to === world.rank ? bytes : new Uint8Array(0),
           ),
         );
-  const allGather = <V>(value: V) =>
-    markClosed(gather(encode(value)).then((all) => all.map((bytes) => decode(bytes) as V)));
+  const { comm, flush } = createCommunicator({ gather, allToAll });
   try {
-    const pending = body({ gather, allGather, allToAll });
+    const pending = body(comm);
     const result = await pending;
+    await flush();
     const isClosed = round > 0 && (endsWithRound || closedResults.has(pending));
     if (!isClosed) await gather(new Uint8Array(0));
     return result;

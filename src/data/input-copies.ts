@@ -7,7 +7,7 @@
 // So nothing is read of files on a shared disk or in a bucket.
 import { createHash } from 'node:crypto';
 import { open, stat } from 'node:fs/promises';
-import { broadcastValue, type Communicator } from '../base/collective.ts';
+import type { Communicator } from '../base/collective.ts';
 import { SystemError } from '../base/errors.ts';
 import { isAddress, toLocalPath, type PartFile } from '../base/files/address.ts';
 import { READ_CHUNK_BYTES } from '../base/files/bytes.ts';
@@ -135,7 +135,7 @@ export async function hashFile({ path, bytes }: InputFile, share: number, { remo
 }
 
 const fetchFromRoot = <T>({ rank, comm }: Context, value: T) =>
-  broadcastValue(comm, rank === 0 ? { value } : undefined);
+  comm.broadcast(rank === 0 ? { value } : undefined);
 
 type Pair = { readonly file: InputFile; readonly copy: InputFile | undefined };
 

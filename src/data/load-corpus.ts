@@ -105,7 +105,7 @@ async function probeCorpus(
   const { delimiter, header, textColumn, like, documents } = options;
   const format = textColumn === undefined ? options.format : 'csv';
   // Rank 0 decides for all hosts whether each file is one document. If so, it combines the files into a table.
-  const lines = await session.broadcast(async () => {
+  const listLineFiles = async () => {
     if (paths.length === 0 || session.texts.of(paths[0]!).was.has(TEXT_FOLDER))
       return paths.slice(0, 1);
     const hasDocuments = async (path: string) =>
@@ -115,7 +115,8 @@ async function probeCorpus(
     );
     const areFiles = folders.includes(true) || documents === 'files';
     return areFiles ? combineTextFiles(session, paths, options) : paths;
-  });
+  };
+  const lines = await session.broadcast(listLineFiles, { isDeferred: true });
   // When predicting, every line is read, including lines below the table.
   const request = {
     format,

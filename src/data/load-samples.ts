@@ -139,7 +139,8 @@ export async function findListedImages(
   if (format !== 'images' || isRanking || isTable || given.size > 0) return undefined;
   const warn = (text: Message) => notify({ text, doubt: true });
   const listed = world.rank === 0 ? await readImageList(paths, options, warn) : undefined;
-  const [isImageList = false] = await comm.allGather(listed !== undefined);
+  const root = world.rank === 0 ? { value: listed !== undefined } : undefined;
+  const isImageList = await comm.broadcast(root, { isDeferred: true });
   return isImageList ? (listed ?? []) : undefined;
 }
 
@@ -210,7 +211,7 @@ export async function loadSamplesInSession(
     await readSamples(session, paths, options),
     options,
   );
-  await checkLoadedRows(
+  checkLoadedRows(
     session,
     paths[0]!,
     read.rowCounts,

@@ -100,8 +100,8 @@ test('a file that changes during loading fails on all hosts', async () => {
     ...world,
     async allGather(...[name, ...rest]: Parameters<typeof world.allGather>) {
       const all = await world.allGather(name, ...rest);
-      // Round 3: the totals of the chunks. Host 1 parses some of host 0's again.
-      if (name.endsWith('.3')) writeFileSync(path, '1 1:1 2:2\n'.repeat(60));
+      // Round 1: the totals of the chunks. Host 1 parses some of host 0's again.
+      if (name.endsWith('.1')) writeFileSync(path, '1 1:1 2:2\n'.repeat(60));
       return all;
     },
   }));

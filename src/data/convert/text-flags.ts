@@ -6,7 +6,6 @@ import type { ParseRules } from '../parse/rules.ts';
 import type { LoaderThread } from '../parse/thread.ts';
 import { controlCell, type ChunkSource, type ConversionResult, type ParseTask } from '../tasks.ts';
 import { convertBackslashQuotes } from './quotes.ts';
-import type { Communicator } from '../../base/collective.ts';
 import { BARE_CR, MAYBE_NOT_NFC, NOT_UTF8 } from '../../engine/memory/bindings/parse/text-flags.ts';
 import type { Probe, FileFormatOptions } from '../probe/shapes.ts';
 
@@ -137,8 +136,8 @@ export function createTextStates() {
     texts.set(path, text);
     return text;
   };
-  /** Ends an attempt. Returns true, on all hosts, if any host found text that must be rewritten. */
-  const collect = async (comm: Communicator): Promise<boolean> => {
+  /** Ends an attempt. Returns the files in which this host has found text that must be rewritten. */
+  const takeAnomalies = () => {
     const local = [...texts].map(
       ([path, { cell }]) => [path, pendingAnomalies(loadTextFlags(cell))] as const,
     );
@@ -147,11 +146,9 @@ export function createTextStates() {
       // Clear the anomaly bits; the next attempt finds any that remain.
       resetTextFlags(text, loadTextFlags(text.cell) & (textFlag.plain | textFlag.unbroken));
     }
-    const all = (await comm.allGather(local.filter(([, bits]) => bits !== 0))).flat();
-    for (const [path, bits] of all) of(path).anomalies |= bits;
-    return all.length > 0;
+    return local.filter(([, bits]) => bits !== 0);
   };
-  return { of, collect, forget: (path: string) => void texts.delete(path) };
+  return { of, takeAnomalies, forget: (path: string) => void texts.delete(path) };
 }
 
 export type TextStates = ReturnType<typeof createTextStates>;

@@ -213,7 +213,7 @@ export async function finishCorpus(
   const { spill } = session;
   const local = selectLocalDocuments(session, { ...raw, path });
   const { counts, blocks } = await finishBlocks(session, local.blocks, raw, path);
-  await checkLoadedRows(
+  checkLoadedRows(
     session,
     path,
     raw.rowCounts,

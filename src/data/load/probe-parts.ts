@@ -116,8 +116,12 @@ async function exchangeInspections(
   numbers.clear();
   const outlines = own.map((one) => withPath(toOutline(one), ''));
   const findBase = () => Promise.resolve(outlines.find(({ probe }) => !hasNoRows(probe)) ?? null);
-  const base = parts.size > 1 ? await session.broadcast(findBase) : null;
-  const hosts = await comm.allGather({ files, deltas: encodeDeltas(base, outlines), notes });
+  const isDeferred = isRootOnly(parts);
+  const base = parts.size > 1 ? await session.broadcast(findBase, { isDeferred }) : null;
+  const sent = { files, deltas: encodeDeltas(base, outlines), notes };
+  const hosts = isDeferred
+    ? [await session.broadcast(() => Promise.resolve(sent))]
+    : await comm.allGather(sent);
   if (world.rank === 0) hosts.flatMap((host) => host.notes).forEach(session.notify);
   return hosts.flatMap((host, rank) =>
     rank === world.rank
@@ -235,12 +239,14 @@ export async function probeParts(
   request: ProbeRequest,
 ): Promise<readonly FileInspection[]> {
   const { world, files, notify } = session;
-  const { listed, isExpanded, expected } = await session.broadcast(async () => {
+  const listParts = async () => {
     const all = await expandParts(named, { ...files, notify });
     const paths = all.map(({ path }) => path);
     const isExpanded = paths.some((path, i) => path !== named[i]);
     return { listed: all, isExpanded, expected: await statSizes(session, paths) };
-  });
+  };
+  // Rank 0 probes a single file alone, and several are divided in the next round.
+  const { listed, isExpanded, expected } = await session.broadcast(listParts, { isDeferred: true });
   const copies = listed.map(({ path }, i) => (isExpanded ? path : (named[i] ?? path)));
   const mayJoin = mayHaveLabelFile(listed, request);
   const parts = await assignOwners(session, listed, { copies, expected, isDivided: !mayJoin });

@@ -5,8 +5,8 @@ import { fromFault, toFault } from '../../base/errors.ts';
 import { formatMessage } from '../../base/message.ts';
 import {
   allReduceList,
-  broadcastValue,
   collective,
+  type BroadcastOptions,
   type Communicator,
 } from '../../base/collective.ts';
 import {
@@ -164,7 +164,9 @@ export type Session = LoadHost & {
   setWide(): void;
   isWide(): boolean;
   /** Runs `compute` on rank 0 only, and returns its result on all hosts. */
-  broadcast<T>(compute: () => Promise<T>): Promise<T>;
+  broadcast<T>(compute: () => Promise<T>, options?: BroadcastOptions): Promise<T>;
+  /** Like `gatherShards`, but waits for no host: the values travel with the load's last round, and `use` gets them then. */
+  gatherAtEnd<T>(local: T, use: (all: readonly T[]) => void): void;
   /** Runs one task. @throws the error of the task */
   ask<T extends LoaderTask>(task: T): Promise<TaskResult<T>>;
   /** Runs tasks, and returns their results in order. @throws the error of the first task that failed */
@@ -182,7 +184,8 @@ export type Session = LoadHost & {
 };
 
 /** True if each host holds only its share of the data. */
-export const isSharded = ({ world, whole }: Session): boolean => world.size > 1 && !whole;
+export const isSharded = ({ world, whole }: Pick<Session, 'world' | 'whole'>): boolean =>
+  world.size > 1 && !whole;
 
 /** Gathers a value from each host, for summing. If every host holds all rows, returns only this host's value. */
 export async function gatherShards<T>(session: Session, local: T): Promise<readonly T[]> {
@@ -304,6 +307,21 @@ function createControl({ signal, onProgress }: LoadOptions) {
   };
 }
 
+type LateGather = { readonly local: unknown; use(all: readonly unknown[]): void };
+
+/** The last round of an attempt. Returns true, on all hosts, if any host has found text that must be rewritten. */
+async function endAttempt(comm: Communicator, texts: TextStates, late: readonly LateGather[] = []) {
+  const hosts = await comm.allGather([
+    texts.takeAnomalies(),
+    late.map(({ local }) => local),
+  ] as const);
+  const anomalies = hosts.flatMap(([found]) => found);
+  for (const [path, bits] of anomalies) texts.of(path).anomalies |= bits;
+  if (anomalies.length > 0) return true;
+  late.forEach((gather, i) => gather.use(hosts.map(([, values]) => values[i])));
+  return false;
+}
+
 /** Repeats `attempt` until no host finds a new anomaly in the text of a file. */
 async function retryOnAnomalies<R>(
   { arena, world, texts }: Pick<Session, 'arena' | 'world' | 'texts'>,
@@ -319,7 +337,8 @@ async function retryOnAnomalies<R>(
       // These failures do not depend on the text of a file, and are the same on all hosts.
       const isFinal = ['ERR_ABORTED', 'ERR_PEER_LOST'].includes(toFault(error).code);
       // Other errors may be caused by an anomaly that some host found. If so, retry.
-      if (isFinal || !(await collective(world, 'text', texts.collect))) throw error;
+      if (isFinal || !(await collective(world, 'text', (comm) => endAttempt(comm, texts))))
+        throw error;
     }
     arena.release(mark);
   }
@@ -363,6 +382,7 @@ export async function withSession<R>(
     await closeFile(); // left over from the previous attempt, like the linker
     files.setLinker(undefined);
     const { report, close, ...controls } = createControl(options);
+    const late: LateGather[] = [];
     const createSession = (spill?: SpillFile): Session => ({
       ...common,
       ...controls,
@@ -380,8 +400,10 @@ export async function withSession<R>(
       namesWrappers: options.namesWrappers === true,
       allocateNumbers: (bytes) =>
         spill ? reserveFileLocation(spill, bytes) : arena.allocate(bytes),
-      broadcast: async (compute) =>
-        broadcastValue(comm, world.rank === 0 ? { value: await compute() } : undefined),
+      broadcast: async (compute, how) =>
+        comm.broadcast(world.rank === 0 ? { value: await compute() } : undefined, how),
+      gatherAtEnd: (local, use) =>
+        isSharded({ world, whole }) ? void late.push({ local, use }) : use([local]),
       discardSpill: closeFile,
       async spillTo(directory, spillOptions) {
         await closeFile();
@@ -391,7 +413,7 @@ export async function withSession<R>(
     });
     const result = await load(createSession()).finally(close);
     report();
-    return { result, odd: await texts.collect(comm) };
+    return { result, odd: await endAttempt(comm, texts, late) };
   };
   try {
     return await retryOnAnomalies({ arena, world, texts }, attempt);

@@ -8,7 +8,7 @@ import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
 import type { ParsedBlock } from '../tasks.ts';
 import { parseFiles, requireRows, type ParsedFiles } from './files.ts';
 import type { FilePlan } from './parse-tasks.ts';
-import { gatherShards, isSharded, type Session } from './session.ts';
+import { isSharded, type Session } from './session.ts';
 import { fetchBlocks } from '#node/data/load/shared-tasks';
 import { sumBy } from '../../base/lists.ts';
 import { checkRowLimit, checkRowCounts, type RowCounts } from '../../base/row-counts.ts';
@@ -28,15 +28,15 @@ export const localRowRange = (session: Session, rows: number): Range =>
   session.whole ? { first: 0, last: rows } : listRowRanges(session, rows)[session.world.rank]!;
 
 /** Checks the counts of a load against the rows in the blocks of all hosts. `blockRows`: those of this host. */
-export async function checkLoadedRows(
+export function checkLoadedRows(
   session: Session,
   path: string,
   counts: RowCounts,
   blockRows: number,
-): Promise<void> {
+): void {
   checkRowLimit(path, counts.used);
   checkRowCounts(path, counts, counts.used);
-  checkRowCounts(path, counts, sumBy(await gatherShards(session, blockRows)));
+  session.gatherAtEnd(blockRows, (all) => checkRowCounts(path, counts, sumBy(all)));
 }
 
 /** `local`: the blocks that have rows of this host, and the number of their first row. */

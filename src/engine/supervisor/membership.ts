@@ -60,12 +60,12 @@ export class Membership {
     };
     // A host that is still connecting would answer probes late.
     await callbacks.met?.(world);
-    const roundTripMs = mesh.size > 1 ? await this.#call((actor) => actor.measureLink()) : 0;
+    const roundTripMs = mesh.rank > 0 ? await this.#call((actor) => actor.measureLink()) : 0;
     const placements = await collective(world, 'cores', (comm) =>
       comm.allGather({ ...detectPlacement(mesh.threads), pools: detectMemoryPools(), roundTripMs }),
     );
     const isCrowded = sharesCores(placements);
-    const measured = placements.map((host) => host.roundTripMs);
+    const measured = placements.slice(Number(mesh.size > 1)).map((host) => host.roundTripMs);
     return {
       ...world,
       // Hosts that compete for cores mostly measure their wait for one.

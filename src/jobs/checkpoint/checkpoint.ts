@@ -184,14 +184,15 @@ export function loadResumeInfo(
     }
     if (written !== undefined) hooks.launcher?.onCheckpoint(written);
     const states = await broadcastStates(comm, localStates);
-    const [defaults = {}] = await comm.allGather(
-      localStates[0] ? extractDefaults(localStates[0].identity) : {},
-    );
-    const { input } = (localStates[0]?.identity.job ?? {}) as Partial<TrainJob>;
-    const [table = {}] = await comm.allGather(input?.table ?? {});
-    const [missed = []] = await comm.allGather(
-      localStates[0] ? listMissedChanges(localStates[0]) : [],
-    );
+    const [saved] = localStates;
+    const { input } = (saved?.identity.job ?? {}) as Partial<TrainJob>;
+    const [defaults, table, missed] = (
+      await comm.allGather([
+        saved ? extractDefaults(saved.identity) : {},
+        input?.table ?? {},
+        saved ? listMissedChanges(saved) : [],
+      ] as const)
+    )[0]!;
     const [first] = states;
     // On one host, each candidate of auto has the partitions that suit it.
     const hasOwnCounts = hasAutoTrials(states) && world.size === 1 && first!.kept.hosts === 1;

@@ -59,16 +59,20 @@ async function checkSharedSettings(world: World, job: DistributedJob): Promise<v
   });
 }
 
-/** True if every host has all files of the job. @throws ERR_DATA, on all hosts, if their files differ */
+/**
+ * True if every host has all files of the job. `within`: a collective that ends with this.
+ * @throws ERR_DATA, on all hosts, if their files differ
+ */
 export function verifyJobFiles(
   world: World,
   job: DistributedJob,
   { remote, fileLists }: JobHooks,
+  within?: Communicator,
 ): Promise<boolean> {
   const needsAll = job.command === 'train' && job.search !== undefined;
   const verify = (comm: Communicator) =>
     verifyCopies(groupJobPaths(job), { rank: world.rank, comm, remote, fileLists, needsAll });
-  return collective(world, 'files', verify, { endsWithRound: true });
+  return within ? verify(within) : collective(world, 'files', verify, { endsWithRound: true });
 }
 
 /**

@@ -4,7 +4,7 @@ import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { importsUserCode, isProgramPath } from '../../base/program-path.ts';
 import { countEarlyWorkers, estimateFileEntries } from '../../base/threads.ts';
-import { collective } from '../../base/collective.ts';
+import { collective, type Communicator } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
@@ -23,6 +23,7 @@ import { markInherited } from '../resolve/warm-start.ts';
 import { switchToVariant } from './variant.ts';
 import { inheritOptions } from './update-job.ts';
 import { createResolveContext, createTrainingRequest, updateJob } from './resolve-context.ts';
+import { announceJobFiles } from '../read/load-partitions.ts';
 import { planPartitions } from '../read/planned-partitions.ts';
 import { createSession, filterHooks, joinWorld } from '../host/job-host.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
@@ -168,18 +169,28 @@ export function resolveThresholdSpec({ wish }: TrainJob, data: Dataset): Thresho
   return { ...wish, ...(label !== undefined && { label }) };
 }
 
-/** @throws ERR_DATA, on all hosts, if their copies of the program or of the job's files differ */
+type JobContext = {
+  readonly model: Trainable | Chooser;
+  readonly world: World;
+  readonly hooks: JobHooks;
+};
+
+/**
+ * `within`: a collective that ends with this, for a job without a user's code.
+ * @throws ERR_DATA, on all hosts, if their copies of the program or of the job's files differ
+ */
 async function verifyHosts(
-  world: World,
   job: TrainJob,
-  { model, hooks }: { readonly model: Trainable | Chooser; readonly hooks: JobHooks },
+  { model, world, hooks }: JobContext,
+  within?: Communicator,
 ): Promise<void> {
+  if (job.cluster === undefined || world.size === 1) return;
   if (importsUserCode(job)) {
     const { verifyProgramCopies } = await import('#node-lazy/jobs/custom/program-copies');
     await verifyProgramCopies(world, job, hooks);
   }
   if ((model as LooseModel).readsFiles !== true)
-    await (await import('#node-lazy/jobs/host/cluster')).verifyJobFiles(world, job, hooks);
+    await (await import('#node-lazy/jobs/host/cluster')).verifyJobFiles(world, job, hooks, within);
 }
 
 /** The steps before the data is read: joins the hosts, finds checkpoints and model, and adapts the job to them. */
@@ -210,15 +221,15 @@ export async function prepareJob(
       );
       const settled = source ? applyReplay(job, resolved, source) : job;
       folders.push(...(await reserveFolders(settled, world)));
-      return {
-        model: resolved,
-        job: await resolveSplitFolder(settled, { model: resolved, world, comm, hooks }),
-      };
+      const context = { model: resolved, world, hooks };
+      const split = await resolveSplitFolder(settled, { ...context, comm });
+      await announceJobFiles({ ...context, job: split }, comm);
+      if (!importsUserCode(split)) await verifyHosts(split, context, comm);
+      return { model: resolved, job: split };
     },
     { endsWithRound: true },
   );
-  if (located.cluster !== undefined && world.size > 1)
-    await verifyHosts(world, located, { model: requested, hooks });
+  if (importsUserCode(located)) await verifyHosts(located, { model: requested, world, hooks });
   const { onEvent } = filterHooks(world, hooks);
   const from = await openWarmStart(located, requested, { world, arena: host.arena, onEvent });
   checkHoldoutAllowed(located.holdout, from);

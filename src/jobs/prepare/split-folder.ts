@@ -61,8 +61,8 @@ export async function resolveSplitFolder(
   const { labels } = selectTableOptions(model, job.options);
   const isLabelled = model.input === 'samples' ? labels !== 'none' : labels === 'class';
   if (model.readsFiles === true || !isLabelled) return job;
-  const local = world.rank === 0 ? await findSplitChoice(job) : undefined;
-  const [choice] = await comm.allGather(local ?? null);
+  const root = world.rank === 0 ? { value: (await findSplitChoice(job)) ?? null } : undefined;
+  const choice = await comm.broadcast(root, { isDeferred: true });
   if (!choice) return job;
   const { note, ...chosen } = choice;
   if (world.rank === 0) hooks.onEvent({ kind: 'facts', text: note });

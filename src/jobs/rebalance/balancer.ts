@@ -8,7 +8,7 @@ import { canReloadJob } from '../read/load-partitions.ts';
 import { hasPartitionPerWorker } from '../../models/core/parallel/partition-count.ts';
 import { collective } from '../../base/collective.ts';
 import { SystemError, toFault } from '../../base/errors.ts';
-import { formatMessage, msg } from '../../base/message.ts';
+import { formatMessage, msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { findIndices, sumBy } from '../../base/lists.ts';
 import { selectHosts } from '../../base/select-hosts.ts';
@@ -30,17 +30,19 @@ import {
 import type { LoadedTraining } from '../save/train-result.ts';
 import { describeMove } from './event.ts';
 import { recordFileVersions } from './file-versions.ts';
-import { listShares, Monitor } from './monitor.ts';
+import { allGatherInBackground, listShares, Monitor } from './monitor.ts';
 import { chooseMove, type Move } from './policy.ts';
 import { estimateFromLoad, ProgressMeter } from './progress.ts';
 import { watchRun } from './watch-run.ts';
 
 type Job = Training & { readonly job: TrainJob };
+/** `comparesLoads`: the hosts load under equal conditions, so that loading shows their speeds. */
+type Terms = Readonly<Record<'mayMove' | 'comparesLoads', boolean>>;
 type Context = Job & {
   readonly host: Host;
   readonly files: Awaited<ReturnType<typeof recordFileVersions>>;
-  /** True if the hosts load under equal conditions, so that loading shows their speeds. */
-  readonly comparesLoads: boolean;
+  /** What the other hosts allow. It is gathered in the background, so that loading need not wait for it. */
+  readonly terms: Promise<Terms>;
 };
 
 /** The policy assumes this many partitions for each worker while the data is loading, or if a move may split them. */
@@ -124,9 +126,9 @@ export class Balancer {
 
   /** Reads the data of an attempt. @throws ERR_ABORTED for a move; ERR_DATA if a file has changed under a paused run */
   async load<Data>(hooks: JobHooks, read: (hooks: JobHooks) => Promise<Data>): Promise<Data> {
-    const { files, comparesLoads } = this.#context;
+    const { files } = this.#context;
     if (this.#states.size === 0)
-      return comparesLoads && !this.#world.shares ? this.#watchLoad(hooks, read) : read(hooks);
+      return this.#world.shares ? read(hooks) : this.#watchLoad(hooks, read);
     const data = await read({ ...hooks, onEvent: () => undefined });
     await collective(this.#world, 'file versions', async () => {
       const path = await files.findChanged();
@@ -172,14 +174,10 @@ export class Balancer {
       };
     };
     const onProposal = (isWorthwhile: boolean) => isWorthwhile && cancel();
-    const watched = this.#monitor.watch({
-      world,
-      partitions,
-      ended,
-      isRelative: true,
-      sample,
-      onProposal,
-    });
+    const activity = { world, partitions, ended, isRelative: true, sample, onProposal } as const;
+    const watched = this.#context.terms.then(({ mayMove, comparesLoads }) =>
+      mayMove && comparesLoads ? this.#monitor.watch(activity) : undefined,
+    );
     // The load reports a lost host.
     const proposed = watched.catch(() => undefined);
     try {
@@ -205,7 +203,7 @@ export class Balancer {
 
   /** Makes the runs of a training movable. */
   attach(loaded: LoadedTraining): LoadedTraining {
-    const { host } = this.#context;
+    const { host, terms } = this.#context;
     const { world, job, data, test } = loaded;
     if (world.size === 1 && this.#states.size === 0) return loaded;
     const neededBytes = data.kind === 'samples' ? this.#estimateBytes(data) : 1;
@@ -229,7 +227,7 @@ export class Balancer {
       const isNew = request.goesOn !== true;
       if (isNew && wasStale) isRepeatable = false;
       const hasPasses = program.canStopEarly ?? program.passClocks !== undefined;
-      if (request.local === true || !hasPasses || !isRepeatable)
+      if (request.local === true || !hasPasses || !isRepeatable || !(await terms).mayMove)
         return host.run(program, request, hooks);
       if (isNew) {
         counts.set(program.name, (counts.get(program.name) ?? 0) + 1);
@@ -273,23 +271,31 @@ export async function openBalancer(training: Job): Promise<Balancer | undefined>
   // Hosts that compete for cores already take over each other's idle time.
   const isEnabled = job.rebalance ?? (isExact && world.sharesCores !== true);
   if (host === undefined || !isEnabled) return undefined;
-  const paths = [...job.data, ...job.test, ...listValidationFiles(job.options)];
-  const isRereadable = await canReloadJob(training);
-  const files = await recordFileVersions(paths);
+  const warn = (obstacle: string | Message) => {
+    if (job.rebalance && world.rank === 0)
+      hooks.onEvent({ kind: 'warning', text: msg`--rebalance has no effect with ${obstacle}` });
+  };
+  if (!model.rebalancing) return void warn(model.name);
+  if (!(await canReloadJob(training))) return void warn('piped input');
+  const files = await recordFileVersions([
+    ...job.data,
+    ...job.test,
+    ...listValidationFiles(job.options),
+  ]);
   const option = (['record', 'spill', 'audit'] as const).find((name) => job[name]);
   const own = { option, loaders: files.areLocal ? host.loaders : 0 };
-  const all = await collective(world, 'rebalancing', (comm) => comm.allGather(own));
-  const conflict = all.find((other) => other.option)?.option;
-  const obstacle = !model.rebalancing
-    ? model.name
-    : !isRereadable
-      ? 'piped input'
-      : conflict && msg`--${conflict}`;
-  if (obstacle === undefined) {
-    const comparesLoads = all.every(({ loaders }) => loaders > 0 && loaders === own.loaders);
-    return new Balancer({ ...training, host, files, comparesLoads });
-  }
-  if (job.rebalance && world.rank === 0)
-    hooks.onEvent({ kind: 'warning', text: msg`--rebalance has no effect with ${obstacle}` });
-  return undefined;
+  const agree = (all: readonly (typeof own)[]): Terms => {
+    const conflict = all.find((other) => other.option)?.option;
+    if (conflict) warn(msg`--${conflict}`);
+    return {
+      mayMove: !conflict,
+      comparesLoads: all.every(({ loaders }) => loaders > 0 && loaders === own.loaders),
+    };
+  };
+  // Loading reports a lost host.
+  const terms = allGatherInBackground(world, 'rebalancing', own).then(agree, () => ({
+    mayMove: false,
+    comparesLoads: false,
+  }));
+  return new Balancer({ ...training, host, files, terms });
 }

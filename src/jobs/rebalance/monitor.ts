@@ -41,6 +41,19 @@ export const listShares = (world: World, partitions: number): readonly number[] 
     return last - first;
   });
 
+/** Not a `collective`, since those of the job run at the same time. */
+export async function allGatherInBackground<T>(
+  world: World,
+  name: string,
+  value: T,
+): Promise<readonly T[]> {
+  const bytes = new TextEncoder().encode(JSON.stringify(value));
+  const all = await world.allGather(name, bytes, { isBackground: true });
+  return all.map((part, rank) =>
+    rank === world.rank ? value : (JSON.parse(new TextDecoder().decode(part)) as T),
+  );
+}
+
 export class Monitor {
   readonly #options: MonitorOptions;
   #periods: Period[] = [];
@@ -52,13 +65,8 @@ export class Monitor {
     this.#options = options;
   }
 
-  /** Not a `collective`, since those of the job run at the same time. */
-  async allGather<T>(world: World, value: T): Promise<readonly T[]> {
-    const bytes = new TextEncoder().encode(JSON.stringify(value));
-    const all = await world.allGather(`speeds ${this.#round++}`, bytes, { isBackground: true });
-    return all.map((part, rank) =>
-      rank === world.rank ? value : (JSON.parse(new TextDecoder().decode(part)) as T),
-    );
+  allGather<T>(world: World, value: T): Promise<readonly T[]> {
+    return allGatherInBackground(world, `speeds ${this.#round++}`, value);
   }
 
   noteMove(): void {

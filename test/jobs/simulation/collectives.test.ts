@@ -10,6 +10,7 @@ import {
 } from '../../../src/base/collective.ts';
 import { SystemError } from '../../../src/base/errors.ts';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
+import { createPrng } from '../../../src/base/prng.ts';
 import { singleHostWorld, type World } from '../../../src/base/world.ts';
 import { scanHosts } from '../../../src/models/core/parallel/host-scan.ts';
 import { connectDispatchers } from '../../helpers/host-traffic.ts';
@@ -60,6 +61,40 @@ test('collective: a failure after its last round reaches all hosts, and only the
     allReduceSums(world, comm, new Float64Array(10)),
   );
   assert.is(short.messages, 3);
+});
+
+test('broadcast: deferred values share a round, and a failure between them reaches all hosts', async () => {
+  const prng = createPrng(1);
+  for (const trial of upTo(60)) {
+    const steps = upTo(1 + prng.below(6)).map(
+      () => ['deferred', 'sent', 'gathered'][prng.below(3)],
+    );
+    const [failing, failsAt] = [prng.below(3), prng.below(2 * steps.length + 2)];
+    // A long value is scattered.
+    const getValue = (step: number) => `${step}`.repeat(trial % 10 === 0 ? 50_000 : 1);
+    const body = async ({ rank }: World, comm: Communicator) => {
+      for (const step of upTo(steps.length + 1)) {
+        if (rank === failing && step === failsAt) throw new SystemError('ERR_DATA', 'bad row');
+        const [kind, root] = [steps[step], rank === 0 ? { value: getValue(step) } : undefined];
+        if (kind === 'gathered') assert.equal(await comm.allGather(rank), [0, 1, 2]);
+        else if (kind)
+          assert.is(
+            await comm.broadcast(root, { isDeferred: kind === 'deferred' }),
+            getValue(step),
+          );
+      }
+      return 'done';
+    };
+    const { results, messages } = await measure(3, (world) =>
+      collective(world, 'test', (comm) => body(world, comm)).catch(({ code }: SystemError) => code),
+    );
+    const fails = failsAt <= steps.length;
+    assert.equal(new Set(results), new Set([fails ? 'ERR_DATA' : 'done']), steps.join());
+    const rounds = steps.filter(
+      (kind, i) => kind !== 'deferred' || (steps[i + 1] ?? 'gathered') === 'gathered',
+    );
+    if (!fails && trial % 10 > 0) assert.is(messages, 2 * (rounds.length + 1), steps.join());
+  }
 });
 
 test('collective: successive rounds have different names, also in copies of a world', async () => {

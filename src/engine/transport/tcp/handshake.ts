@@ -6,8 +6,8 @@
 //                               ◀──────       welcome: connector's nonce, proof, members
 //                                              | refuse: reason
 //
-// Nonces are fresh for every connection, which defeats replay attacks. With TLS, the TLS handshake has already proved
-// that the other end has the secret. Without TLS, an HMAC over both nonces proves it without revealing the secret.
+// Nonces are fresh for every connection, which defeats replay attacks, and an HMAC over both proves the secret without revealing it.
+// TLS has done both in its own handshake. So its hello does not wait for the acceptor's challenge, which saves a round trip.
 import { randomBytes } from 'node:crypto';
 import { isUint8Array } from '../../../base/built-ins.ts';
 import { limits } from '../../../base/limits.ts';
@@ -83,7 +83,10 @@ export function acceptHandshake(
     if (typeof join === 'string') return settle(`its handshake was rejected: ${join}`);
     const reason = findJoinMismatch(self, join);
     if (reason !== undefined) return settle(reason);
-    if (remoteNonce === undefined || !isSameNonce(fields['nonce'], localNonce))
+    if (
+      remoteNonce === undefined ||
+      (key.kind !== 'tls' && !isSameNonce(fields['nonce'], localNonce))
+    )
       return settle(`its hello (rank ${join.rank}) does not answer our challenge`);
     const nonce = remoteNonce;
     if (!isValidProof(computeProof(key, 'hello', [localNonce, nonce]), fields['proof']))
@@ -163,7 +166,7 @@ export function dial(options: DialOptions, done: (result: DialResult) => void): 
     if (frame.kind === 'challenge' && isNonce(nonce)) {
       remoteNonce = nonce.slice();
       const proof = computeProof(key, 'hello', [remoteNonce, localNonce]);
-      connection.write(plainFrame('hello', { ...self, nonce, proof }));
+      if (key.kind !== 'tls') connection.write(plainFrame('hello', { ...self, nonce, proof }));
       clearTimeout(timer);
       timer = deadline('no welcome', options.welcomeMs);
       return;
@@ -192,7 +195,10 @@ export function dial(options: DialOptions, done: (result: DialResult) => void): 
     );
   };
   const connection = new Connection(socket, key.checksums, { onFrame, onClose });
-  socket.once(ready, () => connection.write(plainFrame('challenge', { nonce: localNonce })));
+  socket.once(ready, () => {
+    connection.write(plainFrame('challenge', { nonce: localNonce }));
+    if (key.kind === 'tls') connection.write(plainFrame('hello', self));
+  });
   return () => {
     if (over) return;
     over = true;
