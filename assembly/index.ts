@@ -130,7 +130,7 @@ export { trees_values, trees_sample, trees_cuts, trees_bins, trees_transpose, tr
 export { trees_inputs, trees_compile } from './trees/compile';
 export { boost_find } from './trees/find';
 export { forest_list_draws, forest_draw, forest_begin, forest_grow } from './trees/forest';
-export { boost_gradients, boost_cells, boost_mark_rows, boost_spread, boost_add, boost_prior, boost_start } from './trees/gradients';
+export { boost_gradients, boost_bounded_error, boost_cells, boost_mark_rows, boost_spread, boost_add, boost_prior, boost_start } from './trees/gradients';
 export { grower_begin, grower_run } from './trees/grower/run';
 export { boost_fill, boost_pack, boost_merge } from './trees/histograms';
 export { isolation_mark, isolation_list, isolation_gather, isolation_index, isolation_grow, isolation_scores, isolation_label } from './trees/isolation';
@@ -144,6 +144,7 @@ export { forest_copy_values } from './trees/thresholds';
 export { trees_score_compiled } from './trees/walk-compiled';
 export { trees_score_sparse } from './trees/walk-sparse';
 export { trees_score } from './trees/walk';
+export { bound_loss } from './validation';
 export { f64_add, i64_add, i32_max, words_or, words_pack, words_unpack } from './wire/collectives';
 export { halves_encode, halves_decode } from './wire/halves';
 export { integers_pack, integers_unpack } from './wire/integers';

@@ -6,6 +6,7 @@ import { exp64, isHeldOut, log1p64, log64 } from '../math';
 import { hsum, madd } from '../simd';
 import { item } from '../tables/lists';
 import { loadHalf } from '../tables/replicas';
+import { boundStandardLoss } from '../validation';
 import { sumPairs, sumWeights } from './fm-sums';
 
 /** Writes the lanes of `rows` and `values` in which `signs` is negative, and returns their bytes. */
@@ -169,7 +170,7 @@ function updateWorkBytes(outputs: i32, nComponents: i32): usize {
  * its weight were less by their ratio.
  *
  * `totals`, 6 × f64, adds up the loss and weight of the training rows; those of the held-out rows (`isHeldOut`), which take no
- * step; and the residuals' squares and weight. `work`: `updateWorkBytes`.
+ * step and whose losses are bounded; and the residuals' squares and weight. `work`: `updateWorkBytes`.
  */
 @binding
 export function fm_update(
@@ -195,7 +196,7 @@ export function fm_update(
       loss = 0.5 * error * error;
     } else loss = differentiateLogLoss(classes, load<i32>(target), scores);
     const isHeld = isHeldOut(seed, i, held), total = isHeld ? totals + 16 : totals;
-    store<f64>(total, load<f64>(total) + <f64>c * loss);
+    store<f64>(total, load<f64>(total) + <f64>c * (isHeld ? boundStandardLoss(loss) : loss));
     store<f64>(total, load<f64>(total, 8) + <f64>c, 8);
     if (isHeld || c == 0) continue;
     if (outlierSquare > 0) c *= outlierSquare / findLargestSquare(firstRare, endRare, rareValues, findLargestSquare(first, end, frequentValues, outlierSquare));

@@ -14,8 +14,9 @@
 //   7 the gradients of 5, for a δ that changes. The loss is |y − s|, by which rounds can be compared
 //
 // with a = y μ^(1 − ρ) and b = μ^(2 − ρ): Poisson's for ρ = 1, gamma's for ρ = 2.
-import { HASH_RANGE, exp64x2, isHeldOut, log64x2, mix } from '../math';
+import { HASH_RANGE, exp64, exp64x2, isHeldOut, log64x2, mix } from '../math';
 import { hsum64 } from '../simd';
+import { bound_loss } from '../validation';
 import { loadWeight } from './bins';
 
 @binding const SOFTMAX: i32 = 1, LOGISTIC: i32 = 2, SQUARES: i32 = 3, QUANTILE: i32 = 4, HUBER: i32 = 5, TWEEDIE: i32 = 6;
@@ -394,6 +395,35 @@ export function boost_gradients(
   store<f64>(sums, load<f64>(sums, 8) + f64x2.extract_lane(weightSums, 0), 8);
   store<f64>(sums, load<f64>(sums, 16) + f64x2.extract_lane(losses, 1) + f64x2.extract_lane(rest, 1), 16);
   store<f64>(sums, load<f64>(sums, 24) + f64x2.extract_lane(weightSums, 1), 24);
+}
+
+/**
+ * Σ weight · bound_loss(½ (y − μ)², limit) over the held-out rows of [first, last), with μ = base + s, or its exponential.
+ * The arguments are those of `boost_gradients`.
+ */
+export function boost_bounded_error(
+  first: i32, last: i32, isExp: bool, labels: usize, weights: usize, scores: usize, seed: u32, held: f64, base: f64, limit: f64,
+  work: usize,
+): f64 {
+  for (let i = 0; i < BLOCK; i += 4) v128.store(work + (<usize>i << 2), f32x4.splat(1), UNIT_WEIGHTS);
+  let total: f64 = 0;
+  for (let from = first; from < last; from += BLOCK) {
+    const count = <usize>min(BLOCK, last - from), at = <usize>from << 2;
+    const rowWeights = weights ? weights + at : work + UNIT_WEIGHTS;
+    drawRows(from, from + <i32>count, rowWeights, seed, 0, held, 0, work);
+    // Lists the held-out rows without a branch.
+    let found: usize = 0;
+    for (let i: usize = 0; i < count; i++) {
+      store<u32>(work + found, <u32>i << 2, ERROR);
+      found += <usize>(load<i32>(work + (i << 3), TRAIN_MASK) == 0) << 2;
+    }
+    for (let k: usize = 0; k < found; k += 4) {
+      const row = <usize>load<u32>(work + k, ERROR), s = base + <f64>load<f32>(scores + at + row);
+      const error = (isExp ? exp64(s) : s) - <f64>load<f32>(labels + at + row);
+      total += <f64>load<f32>(rowWeights + row) * bound_loss(0.5 * error * error, limit);
+    }
+  }
+  return total;
 }
 
 /** Replaces gradients and hessians of rows [first, last) (f32 each, from assembly/trees/rank.ts) by cells. */

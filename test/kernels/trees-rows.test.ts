@@ -201,6 +201,47 @@ onEveryBuild('trees: votes convert to classes, and scores to regression predicti
   assert.equal([...lab.f64(errors, 4)], [squares, 15, 55, 5]);
 });
 
+onEveryBuild('boosting: the error of a held-out row counts in full only up to a limit', (lab) => {
+  assert.equal(
+    [3, 4, 8, Infinity].map((loss) => lab.kernels.bound_loss(loss, 4)),
+    [3, 4, 6, 8],
+  );
+  const rows = 150;
+  const column = (cell: (row: number) => number) =>
+    Float32Array.from({ length: rows }, (_, i) => cell(i));
+  const [ys, weights, scores] = [
+    column((i) => i % 11),
+    column((i) => i % 3),
+    column((i) => i / 100),
+  ];
+  const marks = Uint8Array.from({ length: rows + 4 }, (_, i) => Number(i % 4 === 1));
+  const [y, w, s, held] = [ys, weights, scores, marks].map((values) => lab.input(values));
+  for (const isExp of [0, 1]) {
+    let expected = 0;
+    for (let i = 5; i < rows; i += 4) {
+      const score = 0.5 + scores[i]!;
+      const loss = (ys[i]! - (isExp ? Math.exp(score) : score)) ** 2 / 2;
+      expected += weights[i]! * (loss <= 4 ? loss : 8 - 16 / loss);
+    }
+    const work = lab.output(3072);
+    const total = lab.kernels.boost_bounded_error(
+      3,
+      rows,
+      isExp,
+      y!,
+      w!,
+      s!,
+      1,
+      -held!,
+      0.5,
+      4,
+      work,
+    );
+    lab.check('bounded error');
+    close(total, expected, 1e-9, 'error');
+  }
+});
+
 onEveryBuild('boosting: scores are initialized, then updated with leaf values', (lab) => {
   const ys = [1, 2, 3, 4, 5];
   const weights = lab.input(Float32Array.of(1, 2, 3, 4, 5));

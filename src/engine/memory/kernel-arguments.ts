@@ -281,6 +281,7 @@ export const kernelArguments = {
   sparse_column: ['count', 'rows', 'starts', 'entries', 'column', 'usual', 'codes'],
   sparse_turn: ['n', 'starts', 'entries', 'd', 'columnStarts', 'rows', 'bins'],
   forest_copy_values: ['storage', 'count', 'directory', 'scale', 'column', 'ceiling', 'keys'],
+  bound_loss: ['loss', 'limit'],
   f64_add: ['n', 'x', 'y'],
   i64_add: ['n', 'x', 'y'],
   i32_max: ['n', 'x', 'y'],

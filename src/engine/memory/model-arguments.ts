@@ -217,6 +217,7 @@ export const modelArguments = {
   trees_compile: ['first', 'last', 'starts', 'nodes', 'words', 'columns', 'inputs', 'trees', 'compiled'],
   boost_find: ['count', 'columns', 'kinds', 'signs', 'offsets', 'cells', 'least', 'smoothing', 'job', 'work', 'cellBytes'],
   boost_gradients: ['first', 'last', 'n', 'K', 'link', 'labels', 'weights', 'scores', 'seed', 'turn', 'held', 'sample', 'gScale', 'hScale', 'base', 'shape', 'gradients', 'sums', 'work'],
+  boost_bounded_error: ['first', 'last', 'isExp', 'labels', 'weights', 'scores', 'seed', 'held', 'base', 'limit', 'work'],
   boost_cells: ['first', 'last', 'seed', 'turn', 'sample', 'gScale', 'hScale', 'gradients'],
   boost_spread: ['count', 'rows', 'gradients', 'labels', 'scores', 'base', 'from', 'step', 'cells'],
   boost_prior: ['first', 'last', 'K', 'labels', 'weights', 'seed', 'held', 'sums'],

@@ -5,7 +5,7 @@ import { createPushPrng } from '../../base/push-prng.ts';
 import { buildRowIndex, weightsAddress } from '../core/parallel/rows.ts';
 import { findHostPartitions, memberTableRows } from './worker-group.ts';
 import { splitHoldout } from './holdout.ts';
-import { computeLoss } from './loss.ts';
+import { computeBoundedLoss, computeLoss } from './loss.ts';
 import { augmentImages } from './augmentation.ts';
 import { tableBytes, tableRows } from './network.ts';
 import { backward, forward } from './pass.ts';
@@ -87,7 +87,7 @@ function trackBestPass({ ctx, workerGroup, partition }: WorkerContext, pass: num
   const { options, arena, state } = ctx;
   const read = (row: number) => ctx.table(lossTable).get(row);
   const best = findBestPass(read, pass, options);
-  state.idle = findPlateauPass(read, pass, options.nIterNoChange);
+  state.idle = findPlateauPass(read, pass, options.nIterNoChange, options.constant);
   if (partition === 0) {
     const { seen } = state;
     const loss = meanLoss(read, pass - 1);
@@ -271,8 +271,9 @@ export function evaluatePass(worker: WorkerContext, pass: number): void {
       storeOutputs(worker, { directory, count }, z);
       continue;
     }
+    const args = { net, loss, part, directory, sampleWeights: rowWeights, share: 0 };
     units += toLossUnits(
-      computeLoss(ctx.kernels, { net, loss, part, directory, sampleWeights: rowWeights, share: 0 }),
+      options.held > 0 ? computeBoundedLoss(ctx, args) : computeLoss(ctx.kernels, args),
     );
     evaluatedRows += count;
   }

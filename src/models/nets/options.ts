@@ -21,6 +21,8 @@ import { evalMetricOption, validationOption } from '../core/holdout/holdout.ts';
 import { weightsOption } from '../core/prepare/sample-weights.ts';
 import type { Unused } from '../core/options/unused.ts';
 
+export const defaultPatience = 10;
+
 export const formula =
   '(1/n) Σ_i loss(f(x_i), y_i) + λ/2 Σ_l ‖W_l‖²\n' +
   'f(x) = W_L φ(… φ(W_1 x + b_1) …) + b_L; φ: --activation; W: weights, b: biases of each layer';
@@ -95,7 +97,7 @@ const trainingOptions = {
       'epochs without improvement before the learning rate decays and training stops; 0: keep ' +
         'the last epoch',
       {
-        default: 10,
+        default: defaultPatience,
         min: 0,
         max: 100_000,
       },

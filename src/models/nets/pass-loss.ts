@@ -1,6 +1,7 @@
 // A table with the evaluation loss of each pass; all worker groups add to it. Losses are fixed-point integers (1 = 2²⁰ units),
 // so sums are the same in any order. Each pass has a table row: { units div 2²⁰, units mod 2²⁰, evaluated rows }.
 import type { TableSpec } from '../../engine/program/program.ts';
+import { hasLostPatience, improves, type Plateau } from '../core/holdout/early-stopping.ts';
 
 export const lossTable = 'scores';
 const unit = 2 ** 20;
@@ -51,17 +52,19 @@ export function findBestPass(
   return best;
 }
 
-/** The first pass after `nIterNoChange` passes without an improvement; undefined if there is none yet. */
+/** The pass after the one in which the patience ran out; undefined if there is none yet. */
 export function findPlateauPass(
   read: ReadRow,
   passes: number,
-  nIterNoChange: number,
+  patience: number,
+  constant?: Omit<Plateau, 'rows'>,
 ): number | undefined {
-  let [best, minLoss] = [0, Infinity];
-  for (let pass = 0; pass < passes; pass++) {
-    const score = meanLoss(read, pass);
-    if (score < minLoss) [best, minLoss] = [pass, score];
-    else if (pass - best >= nIterNoChange) return pass + 1;
+  const rule = { patience, plateau: constant && { ...constant, rows: read(0)[2]! } };
+  let best = { step: 0, loss: Infinity };
+  for (let step = 0; step < passes; step++) {
+    const now = { step, loss: meanLoss(read, step) };
+    if (improves(best, now, rule)) best = now;
+    else if (hasLostPatience(best, step, rule)) return step + 1;
   }
   return undefined;
 }

@@ -1,5 +1,7 @@
 // The rules and the trial of a network: its held-out share, batch size, learning rate and epochs, and how much of a warm
 // start's update it keeps.
+import { sumBy } from '../../base/lists.ts';
+import { computeClassLogits } from '../core/prepare/class-logits.ts';
 import { runMutedTrial } from '../core/holdout/fold-model.ts';
 import { trialShare } from '../core/holdout/trial-folds.ts';
 import type { Session } from '../core/model.ts';
@@ -8,7 +10,12 @@ import { hasEndedEarly } from '../core/train/run.ts';
 import { chooseUpdateShare, type Validation } from '../core/warm-start/evidence.ts';
 import { readValidationLoss } from './best-pass.ts';
 import { chooseRelativeDelta } from './huber-delta.ts';
-import { chooseHoldoutShare, minHoldoutRows, type NetSettings } from './options.ts';
+import {
+  chooseHoldoutShare,
+  defaultPatience,
+  minHoldoutRows,
+  type NetSettings,
+} from './options.ts';
 import type { NetOptions } from './state.ts';
 import {
   chooseRunDefaults,
@@ -67,6 +74,27 @@ async function resolveDelta(
   return { ...run.settings, ...resolver.applyRule('network-delta', { relativeDelta }) };
 }
 
+/** Gives the runs the loss of a constant, where it is known: the entropy of the classes, or half the standardized variance. */
+async function waitOnPlateau(
+  session: Session,
+  { data, options, from }: NetRequest,
+  trainer: Trainer,
+): Promise<Trainer> {
+  const classes = data.classes.length;
+  const isOther = options.task === 'autoencoder' || options.loss === 'huber' || data.targets;
+  if (from || isOther || options.evalMetric !== 'loss') return trainer;
+  const logits = classes > 0 ? await computeClassLogits(session, data, classes) : [];
+  const entropy = sumBy(
+    logits,
+    (logit) => (Math.exp(logit) / classes) * (Math.log(classes) - logit),
+  );
+  const constant = { loss: classes > 0 ? entropy : 0.5, isLogLoss: classes > 0 };
+  return {
+    ...trainer,
+    plan: async (settings) => ({ ...(await trainer.plan(settings)), constant }),
+  };
+}
+
 export async function resolveNet(
   session: Session,
   request: NetRequest,
@@ -83,11 +111,15 @@ export async function resolveNet(
       stopsEarly && request.validation === undefined ? chooseHoldoutShare(data) : 0,
   });
   const isRobust = options.loss === 'huber' && fixed.targetScaling !== 'standard';
-  const trainer = await createTrainer(session, request, {
+  const created = await createTrainer(session, request, {
     ...design,
     validationFraction,
     isRobust,
   });
+  const trainer =
+    options.nIterNoChange === defaultPatience
+      ? await waitOnPlateau(session, request, created)
+      : created;
   const { batchSize, epochs, learningRate } = chooseRunDefaults(trainer.split, options, trainer);
   const settings: NetSettings = {
     validationFraction,

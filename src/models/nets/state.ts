@@ -34,6 +34,7 @@ import {
 import type { LocalSteps, Stage } from './rounds.ts';
 import { sliceBatch, type DutyCycle } from './duty-cycle.ts';
 import { packRows, panelSizes, type Weights } from './weights.ts';
+import type { Plateau } from '../core/holdout/early-stopping.ts';
 import type { Holdout } from '../core/holdout/inner-splits.ts';
 import { u8, callKernel } from '../core/solver/buffers.ts';
 import type { TypedPushContext } from '../core/solver/typed-program.ts';
@@ -51,6 +52,8 @@ export type NetOptions = OptimizerOptions &
     readonly maxIter: number;
     /** Passes without an improvement before training stops; 0: passes are not evaluated. */
     readonly nIterNoChange: number;
+    /** The loss of a constant prediction, if the patience is longer on a plateau. */
+    readonly constant?: Omit<Plateau, 'rows'>;
     /** True for a trial run that only finds the best number of passes. It ends as soon as patience runs out. */
     readonly isRehearsal?: true;
     /** If given, the network starts with these outputs for every row. Few steps would not unlearn random ones. */

@@ -29,7 +29,7 @@ async function validate(session: Session, { start }: Trainer, options: NetOption
   const read = createLossReader(session, runResult)!;
   const all = countPasses(runResult, options);
   // Checkpoints of earlier releases may have more passes, whose learning rate was falling to 0.
-  const nIter = findPlateauPass(read, all, options.nIterNoChange) ?? all;
+  const nIter = findPlateauPass(read, all, options.nIterNoChange, options.constant) ?? all;
   const losses = [NaN, ...upTo(nIter).map((pass) => meanLoss(read, pass))];
   const steps = findBestPass(read, nIter, options) + 1;
   return { steps, loss: losses[steps]!, curves: [{ losses, rows: read(0)[2]! }] };

@@ -1,8 +1,11 @@
-// The solvers that dml, nmf and pca had in earlier releases.
+// The solvers that dml, fm, nmf and pca had in earlier releases.
 import type { Upgrader } from './upgrade.ts';
 
 export const upgradeDml: Upgrader<unknown, object> = (_, __, old) =>
   old.predates('centred') ? { preconditions: false } : {};
+
+export const upgradeFm: Upgrader<unknown, object> = (_, __, old) =>
+  old.predates('fmPatience') ? { carriesBestEpoch: false } : {};
 
 /** Without --tol, the squared error also stopped at a gain that was small beside the data's sum of squares. */
 export const upgradeNmf: Upgrader<unknown, { readonly betaLoss: string }> = (_, request, old) => {

@@ -33,6 +33,8 @@ export const trainingChanges = [
   'copiesOnDisk',
   // The counts of an aggregated table are divided into slices.
   'dividedCounts',
+  // The trial of fm has a patience of several epochs.
+  'fmPatience',
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */

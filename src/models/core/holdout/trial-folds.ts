@@ -5,6 +5,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../model.ts';
 import { getReplayed } from '../settings/settings.ts';
 import { countEntries } from '../train/run.ts';
+import { chooseStep, type ValidatedStep } from './early-stopping.ts';
 import { countDependentUnits } from './inner-splits.ts';
 
 const maxFolds = 5;
@@ -15,8 +16,12 @@ const minValidationRows = 200;
 /** No fold is added once they have read this many values, so that a trial takes no more than seconds. */
 const maxFoldValues = 2e6;
 
-/** The mean loss of a fold's rows after 0, 1, 2, … steps; NaN where it is unknown. */
-export type ValidationCurve = { readonly losses: readonly number[]; readonly rows: number };
+/** The mean loss of a fold's rows after 0, 1, 2, … steps; NaN where it is unknown. `errors`: see `ValidatedStep`. */
+export type ValidationCurve = {
+  readonly losses: readonly number[];
+  readonly errors?: readonly number[];
+  readonly rows: number;
+};
 
 /** The number of folds to validate on. With times, only the last period is a fair test. All hosts must call this. */
 export async function countTrialFolds(
@@ -39,13 +44,19 @@ export function readLoss({ losses }: ValidationCurve, steps: number): number {
   return losses[last]! + slope * (steps - last);
 }
 
-/** The number of steps with the lowest mean loss over the folds, and that loss. */
+/** The best number of steps by the mean curves of the folds, and its loss. */
 export function findBestStep(curves: readonly ValidationCurve[]) {
   const total = sumBy(curves, ({ rows }) => rows);
-  let best = { steps: 1, loss: Infinity };
-  for (const steps of upTo(Math.max(...curves.map(({ losses }) => losses.length)))) {
-    const loss = sumBy(curves, (curve) => curve.rows * readLoss(curve, steps)) / total;
-    if (loss < best.loss) best = { steps, loss };
+  const average = (step: number, name: 'losses' | 'errors') =>
+    sumBy(curves, ({ rows, [name]: losses = [NaN] }) => rows * readLoss({ losses, rows }, step)) /
+    total;
+  let byLoss: ValidatedStep = { step: 1, loss: Infinity };
+  let byError: ValidatedStep | undefined;
+  for (const step of upTo(Math.max(...curves.map(({ losses }) => losses.length)))) {
+    const now = { step, loss: average(step, 'losses'), error: average(step, 'errors') };
+    if (now.loss < byLoss.loss) byLoss = now;
+    if (now.error < (byError?.error ?? Infinity)) byError = now;
   }
-  return best;
+  const { step: steps, loss } = chooseStep(byLoss, byError);
+  return { steps, loss };
 }

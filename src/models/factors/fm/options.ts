@@ -27,6 +27,8 @@ import { countOutputs, type FmFacts } from './stored.ts';
 export const [defaultMaxIter, defaultLambda] = [30, 1];
 /** With fewer rows, the validation loss is too noisy to choose the number of epochs. */
 export const minFmHoldoutRows = 2000;
+/** Ten epochs, or fewer if they have a million rows: interactions show after a number of steps, not of epochs. */
+export const choosePatience = ({ rows }: Samples): number => Math.min(10, Math.ceil(1e6 / rows));
 /** A larger table is sharded over the hosts. */
 const tableBudgetBytes = 2 ** 29;
 
@@ -95,6 +97,8 @@ export type FmRequest = TrainRequest<Samples, FmOptions, FmFacts>;
 export type FmChoices = Readonly<Record<'minFactorCount' | 'validationFraction', number>> & {
   readonly standardize: boolean;
   readonly epochs?: number;
+  /** False in a checkpoint of an earlier release. */
+  readonly carriesBestEpoch?: boolean;
 };
 export type ResolvedFmRequest = TrainRequest<Samples, Resolved<FmOptions, FmChoices>, FmFacts>;
 

@@ -4,11 +4,12 @@ import { SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { createReusableBuffer, type BufferAllocator } from '../../../engine/memory/arena.ts';
-import type { Context, Reads } from '../../../engine/program/program.ts';
+import type { Context, PartitionWork, Reads } from '../../../engine/program/program.ts';
 import { encodeHoldout, type Holdout } from '../../core/holdout/inner-splits.ts';
 import type { CsrBlock } from '../../custom/csr-blocks.ts';
 import { defineSamples, type CustomProgram, type LearningContext } from '../../custom/define.ts';
-import type { Sums } from '../../custom/sums.ts';
+import { createPushReader, readPassTotals, type Sums } from '../../custom/sums.ts';
+import { addEpoch, findBestEpoch, noStandings } from './best-epoch.ts';
 import { countOutputs, type FmFacts } from './stored.ts';
 import { declareTables, type TableSettings } from './tables.ts';
 import {
@@ -26,6 +27,8 @@ export type FmSettings = TableSettings &
     /** See `fm_update`. */
     readonly outlierSquare: number;
     readonly holdout: Holdout;
+    /** Set if the run carries its best epoch. */
+    readonly patience?: number;
   };
 
 type FmContext = LearningContext<object, BufferAllocator, Samples, {}>;
@@ -35,9 +38,8 @@ const getSettings = ({ options }: { readonly options: unknown }) => options as F
 const countPushRows = (setup: { readonly options: unknown; readonly partitions: number }) =>
   getSettings(setup).batchSize / setup.partitions;
 
-/** True if an epoch has lowered the validation loss by less than 0.01 %. False without validation rows. */
-export const hasStalled = (now: Sums, before: Sums): boolean =>
-  now['heldOutLoss']! > 0.9999 * before['heldOutLoss']!;
+const countPassClocks = (ctx: FmContext) =>
+  Math.ceil(ctx.data.rows / ctx.partitions / countPushRows(ctx));
 
 /** The parameters of a block should fit into the CPU's second-level cache many times. */
 const blockBytes = 2 ** 16;
@@ -100,11 +102,22 @@ function locateEntries(ctx: FmContext, block: CsrBlock) {
 function computeCooldown(ctx: FmContext): number {
   const { maxIter, outlierSquare } = getSettings(ctx);
   if (outlierSquare === 0) return 1;
-  const passClocks = Math.ceil(ctx.data.rows / ctx.partitions / countPushRows(ctx));
+  const passClocks = countPassClocks(ctx);
   return Math.min(1, (2 * (maxIter * passClocks - ctx.clock) - 1) / passClocks);
 }
 
-function push(ctx: FmContext): void {
+/** The standings after the previous epoch. The first push of an epoch adds them to its sums, and the others add zeros. */
+function carryStandings(ctx: FmContext, { partition, clock }: PartitionWork): Sums {
+  const { patience } = getSettings(ctx);
+  if (patience === undefined) return {};
+  const epochs = clock / countPassClocks(ctx);
+  if (partition > 0 || !Number.isInteger(epochs)) return noStandings;
+  const last = epochs > 0 ? readPassTotals(createPushReader(ctx), epochs) : undefined;
+  const isLogLoss = Number(ctx.data.classes.length > 0);
+  return last ? addEpoch(last) : { ...noStandings, patience, isLogLoss, allRows: ctx.data.rows };
+}
+
+function push(ctx: FmContext, task: PartitionWork): void {
   const { nComponents, mean, deviation, rate, interceptRate, outlierSquare, holdout } =
     getSettings(ctx);
   const cooldown = computeCooldown(ctx);
@@ -149,7 +162,7 @@ function push(ctx: FmContext): void {
     );
   }
   // Checkpoints store the sums by these names.
-  ctx.sum({ loss, rows, heldOutLoss, heldOutRows });
+  ctx.sum({ loss, rows, heldOutLoss, heldOutRows, ...carryStandings(ctx, task) });
 }
 
 const byFeatures = defineSamples({
@@ -159,7 +172,7 @@ const byFeatures = defineSamples({
   start: ({ arena }) => createReusableBuffer(arena),
   reads: 'features',
   push,
-  stop: hasStalled,
+  stop: (now, before) => findBestEpoch(now, before).stops,
 });
 
 /** Translates a batch's features to the rows of the sharded table. */

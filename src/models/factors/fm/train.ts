@@ -14,11 +14,13 @@ import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
 import { createTableReader } from '../../custom/trained-tables.ts';
 import { arrangeRows } from '../../trees/arrange.ts';
 import type { FeatureCounts } from '../../core/parallel/feature-counts.ts';
+import { findBestEpoch } from './best-epoch.ts';
 import { expandTables } from './expand.ts';
 import { chooseMinCount, planLayout } from './layout.ts';
 import { migrateFmCheckpoint } from '#node/models/factors/fm/migrate';
 import {
   chooseBatchSize,
+  choosePatience,
   countRowsInFlight,
   defaultMaxIter,
   minFmHoldoutRows,
@@ -27,7 +29,7 @@ import {
   type ResolvedFmRequest,
 } from './options.ts';
 import { chooseParallelism } from './parallelism.ts';
-import { fmProgram, hasStalled, type FmSettings } from './program.ts';
+import { fmProgram, type FmSettings } from './program.ts';
 import {
   chooseOutlierSquare,
   collectPeaks,
@@ -114,14 +116,14 @@ async function runEpochs(session: Session, request: FmRequest, data: Samples, op
   const read = createTableReader(session, result);
   const nIter = readPassCount(read);
   const [last = {}, before] = [nIter, nIter - 1].map((pass) => readPassTotals(read, pass));
-  const isPastBest = before !== undefined && hasStalled(last, before);
-  const { validationLoss } = averageLosses(isPastBest ? before : last, options);
+  const best = findBestEpoch(last, before);
+  const validationLoss = Number.isNaN(best.loss) ? undefined : options.deviation ** 2 * best.loss;
   const objective = averageLosses(last, options).loss;
   return {
     run: result,
     nIter,
     objective,
-    bestPasses: isPastBest ? nIter - 1 : nIter,
+    bestPasses: nIter - best.since,
     validationLoss,
   };
 }
@@ -148,10 +150,12 @@ async function chooseEpochs(session: Session, request: ResolvedFmRequest, plan: 
     top: undefined,
   });
   const holdout = await planHoldout(session, joined.data, { ...joined.holdout, randomState });
+  const { carriesBestEpoch = true } = options;
+  const patience = carriesBestEpoch && { patience: choosePatience(data) };
   let stopped: Awaited<ReturnType<typeof fit>> | undefined;
   const { best } = await runTrial(session, {
     name: 'fm-epochs',
-    candidates: () => [{ ...plan, settings: { ...plan.settings, holdout } }],
+    candidates: () => [{ ...plan, settings: { ...plan.settings, holdout, ...patience } }],
     async score(own, candidate) {
       const fitted = await fit(own, request, candidate, joined.data);
       if (await hasEndedEarly(session)) stopped = fitted;

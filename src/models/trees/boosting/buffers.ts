@@ -19,7 +19,11 @@ import type { BoostOptions } from './worker-group.ts';
 import { countObjectiveCells } from './custom-gradients.ts';
 
 /** Number of f64 sums per partition: class weights in the `sumPriors` phase, losses and weights in other phases. */
-export const sumCells = ({ classes }: Samples): number => align(Math.max(classes.length, 4), 8);
+export const sumCells = ({ classes }: Samples): number =>
+  align(classes.length || boundedErrorCell + 1, 8);
+
+/** For regression: the cell with the bounded squared error of the held-out rows. */
+export const boundedErrorCell = 8;
 
 /** The distance between the states of two growers. */
 export const growerBytes = align(Grower.bytes, 256);
@@ -63,8 +67,9 @@ export function boostBuffers(setup: Setup<BoostOptions>) {
     grown: i32((options.outputs * grownTreeBytes(options.leaves)) / 4),
     /** The model's trees, nodes and words; its rounds, offset and objective; `State.start`. */
     results: f64(8),
-    /** `State.curve`, and NaN after its end. */
+    /** `State.curve` and `State.errors`, and NaN after their ends. */
     curve: f64(options.fold === undefined ? 0 : options.turns + 1),
+    errors: f64(options.fold === undefined ? 0 : options.turns + 1),
     holdoutCounts: i32(
       stopsByMetric(options) && !hasCustomMetric ? createStopMetric(setup).cells : 0,
     ),

@@ -18,6 +18,8 @@ export type RoundParams = {
   readonly offset: number;
   /** Huber's δ, if it follows the residuals. */
   readonly delta?: number | undefined;
+  /** If the bounded squared error of the held-out rows is needed: the loss of a row that counts in full. */
+  readonly fullRowLoss?: number | undefined;
   /** For a custom objective: the Hessian that counts as one row. */
   readonly rowHessian?: number;
   readonly secant?: Secant | undefined;

@@ -117,6 +117,7 @@ export async function prepareBoosting(
     maxDeltaStep: given.maxDeltaStep,
     ...holdout,
     evalMetric,
+    waitsOnPlateau: (request.options.earlyStoppingRounds ?? from ?? evalMetric) === undefined,
     columns: columns.length > 0 ? columns : [0],
     nodeSample: toFeatureShare(given.maxFeatures ?? 'all', columns.length),
     isDepthwise: given.growPolicy === 'depthwise',

@@ -20,7 +20,15 @@ import { defineTypedProgram, toParts } from '../../core/solver/typed-program.ts'
 import type { TreeCounts } from '../stored.ts';
 import { viewTrees } from '../tree-buffers.ts';
 import { firstBlockPlan, planBlockRound, type BlockPlan } from './block-rounds.ts';
-import { boostBuffers, stopsByMetric, sumCells, type BoostScheduler } from './buffers.ts';
+import { findBestRound, isPastBest, recordRound, type Standings } from './best-round.ts';
+import { FULL_ROW_LOSS } from '../../../engine/memory/bindings/validation.ts';
+import {
+  boostBuffers,
+  boundedErrorCell,
+  stopsByMetric,
+  sumCells,
+  type BoostScheduler,
+} from './buffers.ts';
 import { addTrees, beginForest, endForest } from './forest.ts';
 import { createLocalGrower, createSharedGrower } from './grow.ts';
 import { growsLocally } from './grower-plan.ts';
@@ -48,27 +56,24 @@ type Ctx = BoostScheduler<StepState<Work, HoldoutReply>> & {
 type BoostSteps<T> = ScheduleSteps<Work, HoldoutReply, T>;
 
 /** State carried from round to round, apart from the scores and the trees. */
-type State = GradientBounds & {
-  objective: number;
-  /** True if the previous round found a split. */
-  grows: boolean;
-  /** The best round so far. `score` is the loss or the negated metric; `objective` is always the loss. */
-  best: { readonly turn: number; readonly score: number; readonly objective: number };
-  /** Before the first round: the objective, and the held-out share of the weight. */
-  start?: readonly [objective: number, held: number];
-  /** In a fold of a trial: the objective of each round so far; NaN for a round that cannot be the best. */
-  curve?: number[];
-  forest: TreeCounts;
-  blocks?: BlockPlan;
-  /** For a custom objective: the change of the loss since the start, of the training rows and of the held-out rows. */
-  changes?: readonly [training: number, held: number];
-  /** For a custom objective: the noise of the previous round, which is what a built-in loss knows. */
-  noise?: number;
-  /** For a custom objective with a unit: the secant of its last call. */
-  fit?: { readonly secant: Secant | undefined };
-  /** Constant added to regression scores. */
-  readonly offset: number;
-};
+type State = GradientBounds &
+  Standings & {
+    objective: number;
+    /** See `RoundParams`. */
+    readonly fullRowLoss?: number;
+    /** True if the previous round found a split. */
+    grows: boolean;
+    forest: TreeCounts;
+    blocks?: BlockPlan;
+    /** For a custom objective: the change of the loss since the start, of the training rows and of the held-out rows. */
+    changes?: readonly [training: number, held: number];
+    /** For a custom objective: the noise of the previous round, which is what a built-in loss knows. */
+    noise?: number;
+    /** For a custom objective with a unit: the secant of its last call. */
+    fit?: { readonly secant: Secant | undefined };
+    /** Constant added to regression scores. */
+    readonly offset: number;
+  };
 
 function* runPhase(ctx: Ctx, phase: Phase): BoostSteps<void> {
   if (ctx.inline) ctx.inline.run(phase);
@@ -126,9 +131,10 @@ function* initState(ctx: Ctx): BoostSteps<State> {
   const sums = sumPartitions(ctx);
   const weight = K > 0 ? sums.subarray(0, K).reduce((a, b) => a + b, 0) : sums[0]!;
   let scores: readonly number[] = Array<number>(options.outputs).fill(options.offset);
-  let loss = 0;
+  let [loss, variance] = [0, 0];
   if (K === 0) {
     const mean = weight > 0 ? sums[1]! / weight : 0;
+    variance = sums[2]! / weight - mean ** 2;
     if (options.first === undefined) scores = [initialOffset(options, mean, weight)];
     const [offset = 0] = scores;
     loss = Math.max(0, sums[2]! - 2 * offset * sums[1]! + offset * offset * weight) / 2;
@@ -145,7 +151,10 @@ function* initState(ctx: Ctx): BoostSteps<State> {
   const forest = beginForest(ctx);
   const huber = options.loss.isAdaptive && { delta: options.loss.shape };
   const initial = { turn: 0, loss, objective: 0, grows: true, best, forest, offset, weight };
-  return { ...initial, sizes: [0, 0], ...huber, ...fit };
+  const isBounded =
+    options.held > 0 && variance > 0 && /^(squared|tweedie)$/.test(options.loss.kind);
+  const bound = isBounded && { fullRowLoss: FULL_ROW_LOSS * variance };
+  return { ...initial, sizes: [0, 0], ...huber, ...fit, ...bound };
 }
 
 /** One cell of the sums of each partition. */
@@ -163,13 +172,14 @@ const readSizes = (ctx: Ctx, total: Float64Array): State['sizes'] => [
 
 /** Measures the sizes of a round's gradients, unless they are known. For ranking, this also computes the gradients. */
 function* measureGradients(ctx: Ctx, state: State): BoostSteps<void> {
-  const [{ turn, offset }, { kind }] = [state, ctx.options.loss];
+  const [{ turn, offset, fullRowLoss }, { kind }] = [state, ctx.options.loss];
   if (kind === 'rank') {
     yield* runPhase(ctx, { kind: 'pairs', turn });
     state.sizes = readSizes(ctx, sumPartitions(ctx));
   } else if (needsDryRound(ctx.options, turn)) {
     // A dry round, without trees.
-    yield* runPhase(ctx, { kind: 'turn', turn, offset, scales: [0, 0], noise: 0, grows: false });
+    const dry = { scales: [0, 0], noise: 0, grows: false } as const;
+    yield* runPhase(ctx, { kind: 'turn', turn, offset, fullRowLoss, ...dry });
     yield* evaluateRound(ctx, state);
   }
 }
@@ -233,16 +243,19 @@ function* evaluateRound(ctx: Ctx, state: State): BoostSteps<number | undefined> 
   state.sizes = readSizes(ctx, total);
   state.objective = holdoutWeight > 0 ? holdoutLoss / holdoutWeight : sum / Math.max(weight, 1e-10);
   const { turn, objective } = state;
-  if (turn === 0) state.start = [objective, holdoutWeight / (weight + holdoutWeight)];
+  const isBounded = state.fullRowLoss !== undefined && holdoutWeight > 0;
+  const bounded = isBounded ? total[boundedErrorCell]! / holdoutWeight : undefined;
+  const isDeviance = ctx.options.loss.kind === 'tweedie';
+  const loss = isDeviance ? objective : (bounded ?? objective);
+  if (turn === 0) state.start = [objective, holdoutWeight / (weight + holdoutWeight), loss];
   // The best number of rounds may be 0 only in a warm start.
   if (turn === 0 && ctx.options.first === undefined) return undefined;
   const metric =
     stopsByMetric(ctx.options) && holdoutWeight > 0
       ? yield* computeHoldoutMetric(ctx, state.offset)
       : undefined;
-  const score = metric ? -metric.signed : objective;
-  if (score < state.best.score) state.best = { turn, score, objective };
-  if (ctx.options.fold !== undefined) (state.curve ??= [NaN])[turn] = objective;
+  const error = isDeviance && !metric && isBounded && { error: bounded! };
+  recordRound(ctx, state, { turn, score: metric ? -metric.signed : loss, objective, ...error });
   return metric?.value;
 }
 
@@ -273,7 +286,7 @@ function* growAll(ctx: Ctx, given: RoundParams): BoostSteps<void> {
 /** Computes a round; returns true after the last one. */
 function* runRound(ctx: Ctx, state: State): BoostSteps<boolean> {
   const { turns, earlyStoppingRounds, subsample, held, loss, learningRate } = ctx.options;
-  const { turn, offset, delta, fit, loss: lastLoss } = state;
+  const { turn, offset, delta, fit, fullRowLoss, loss: lastLoss } = state;
   yield* measureGradients(ctx, state);
   const scales = computeScales(ctx.options, state);
   const isLast = turn >= turns || (turn > 0 && ctx.ending);
@@ -285,6 +298,7 @@ function* runRound(ctx: Ctx, state: State): BoostSteps<boolean> {
     turn,
     offset,
     delta,
+    fullRowLoss,
     scales,
     hasBlocks,
     noise: estimateNoise(ctx, state),
@@ -296,8 +310,7 @@ function* runRound(ctx: Ctx, state: State): BoostSteps<boolean> {
   const isStalled = () => !state.grows && !(state.loss < lossToBeat);
   const stops = () =>
     isLast ||
-    (earlyStoppingRounds > 0 &&
-      (isStalled() || (held > 0 && turn - state.best.turn >= earlyStoppingRounds)));
+    (earlyStoppingRounds > 0 && (isStalled() || (held > 0 && isPastBest(ctx, state, turn))));
   // The trees share the clock of the gradients, unless the evaluation of the round must come first.
   const needsExtremes = loss.kind === 'quantile' || ctx.options.leafRows !== undefined;
   const grows = !stops() && !stopsByMetric(ctx.options) && !needsExtremes && !growsLocally(ctx);
@@ -328,7 +341,8 @@ function* runRound(ctx: Ctx, state: State): BoostSteps<boolean> {
 }
 
 function finish(ctx: Ctx, state: State): void {
-  const { best, turn, offset, objective, start = [0, 0], curve } = state;
+  const { turn, offset, objective, start = [0, 0] } = state;
+  const best = findBestRound(state);
   const usesBest =
     ctx.options.held > 0 && ctx.options.earlyStoppingRounds > 0 && best.score < Infinity;
   endForest(ctx, (usesBest ? best.turn : turn) * ctx.options.outputs);
@@ -336,13 +350,17 @@ function finish(ctx: Ctx, state: State): void {
     usesBest ? best.turn : turn,
     offset,
     usesBest ? best.objective : objective,
-    ...start,
-  ];
+    ...start.slice(0, 2),
+  ] as number[];
   ctx.buffers.results.set(results, 3);
   ctx.shareArray(ctx.buffers.results);
-  if (curve === undefined) return;
-  ctx.buffers.curve.fill(NaN).set(curve);
-  ctx.shareArray(ctx.buffers.curve);
+  if (state.curve === undefined) return;
+  // The rounds of a fruitless wait on a plateau have no say in the mean of the folds.
+  const end = Math.max(best.turn, state.best.turn) + ctx.options.earlyStoppingRounds + 1;
+  for (const name of ['curve', 'errors'] as const) {
+    ctx.buffers[name].fill(NaN).set(state[name]?.slice(0, end) ?? []);
+    ctx.shareArray(ctx.buffers[name]);
+  }
 }
 
 function createInlineWorker(ctx: Ctx): Ctx['inline'] {

@@ -56,6 +56,9 @@ async function runWithCode(
   );
 }
 
+const trimCurve = (curve: Float64Array) =>
+  Array.from(curve.subarray(0, curve.findLastIndex(Number.isFinite) + 1));
+
 /** Returns a function that runs boosting with given options. `loss` renames the objective in progress reports. */
 export const createTrainer =
   (
@@ -92,7 +95,7 @@ export const createTrainer =
     const work = { partitions, stepNs, steps, tasks: Math.max(partitions, options.outputs) };
     const runOptions = { data, randomState, options: extended, ...work, onEvent };
     const result = await runWithCode(session, runOptions, code);
-    const { results, curve } = result.buffers;
+    const { results, curve, errors } = result.buffers;
     const [trees = 0, nodes = 0, words = 0, nIter = 0, offset = 0, objective = 0] = results;
     const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);
     const encodings = encoded?.redirectSplits(tensors) ?? [];
@@ -105,7 +108,8 @@ export const createTrainer =
       objective,
       validation,
       curve: {
-        losses: Array.from(curve.subarray(0, curve.findLastIndex(Number.isFinite) + 1)),
+        losses: trimCurve(curve),
+        ...(errors.some(Number.isFinite) && { errors: trimCurve(errors) }),
         rows: validation.rows,
       },
       nIter,

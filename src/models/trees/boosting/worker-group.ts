@@ -36,6 +36,8 @@ export type BoostOptions = BinnedRows &
     /** Maximum number of rounds. `earlyStoppingRounds`: of rounds without an improvement on held-out rows; 0: all rounds are run. */
     readonly turns: number;
     readonly earlyStoppingRounds: number;
+    /** The patience is longer on a plateau: see early-stopping.ts. */
+    readonly waitsOnPlateau?: boolean;
     readonly maxDepth: number;
     readonly leaves: number;
     readonly learningRate: number;

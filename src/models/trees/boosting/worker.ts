@@ -13,7 +13,7 @@ import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { Phase, RoundParams } from './phases.ts';
 import { encodeHoldout } from '../../core/holdout/inner-splits.ts';
 import { callKernel, toAddresses, viewRecord } from '../../core/solver/buffers.ts';
-import { sumCells, type BoostWorker, type GroupContext } from './buffers.ts';
+import { boundedErrorCell, sumCells, type BoostWorker, type GroupContext } from './buffers.ts';
 import { callSupervisor } from '../../../engine/program/internals.ts';
 import { rangeItems } from '../../core/parallel/phases.ts';
 import {
@@ -157,7 +157,7 @@ function computeCustomGradients(
 function computeGradients(
   ctx: Ctx,
   partitions: Range,
-  { turn: round, scales, offset, delta }: RoundParams,
+  { turn: round, scales, offset, delta, fullRowLoss: limit }: RoundParams,
 ): void {
   const { options, state } = ctx;
   const { seed, held } = state.draws;
@@ -202,6 +202,26 @@ function computeGradients(
       sums,
       work: state.spare,
     });
+    if (limit === undefined) return;
+    const cells = ctx.arena.f64.subarray(sums / 8);
+    const isExp = loss.kind === 'tweedie';
+    // Cells 4 and 5 have the range of the residuals. Mostly, no row is bounded.
+    const isInFull = !isExp && Math.max(-cells[4]!, cells[5]!) ** 2 / 2 <= limit;
+    const operands = {
+      first,
+      last,
+      isExp,
+      labels,
+      weights,
+      scores,
+      seed,
+      held,
+      base: offset,
+      limit,
+    };
+    cells[boundedErrorCell] = isInFull
+      ? cells[2]!
+      : callKernel(ctx, 'boost_bounded_error', { ...operands, work: state.spare });
   });
 }
 
