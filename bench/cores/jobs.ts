@@ -1,7 +1,7 @@
 // The jobs of the cores benchmark. A seed draws their sizes; a long job takes at least 20 s on one core.
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { createPrng } from '../../src/base/prng.ts';
+import { createPrng, shuffle } from '../../src/base/prng.ts';
 import { smoke } from '../bench.ts';
 import { python } from '../peers/python.ts';
 import { makeData, type DataName } from '../scale-out/data.ts';
@@ -14,6 +14,8 @@ export type Job = {
   /** `root`: the folder of a built clone. Writes the input files if they are missing. */
   createCommand(root: string): Command;
   readonly createPeerCommand?: (threads: number) => Command;
+  /** The same job, with just enough rows to start threads. */
+  shrink(): Job;
 };
 
 type Kind = {
@@ -74,14 +76,16 @@ const kinds: readonly Kind[] = [
 const locate = (file: string) =>
   fileURLToPath(new URL(`../../bench/cores/${file}`, import.meta.url));
 
-function createJob({ name, file, options }: Kind, index: number, rows: number, seed: number): Job {
+function createJob(kind: Kind, index: number, rows: number, seed: number): Job {
+  const { name, file, options } = kind;
+  const shrink = () => createJob(kind, 0, Math.round(kind.rows[0] / 16), seed);
   const [length, node] = [index === 0 ? ('short' as const) : ('long' as const), process.execPath];
   if (file === undefined) {
     const args = [name, `${smoke ? Math.ceil(rows / 100) : rows}`, `${seed}`];
     const createCommand = (root: string) => ({
       words: [node, locate('library.mjs'), root, ...args],
     });
-    return { name: `library ${name}`, length, rows, createCommand };
+    return { name: `library ${name}`, length, rows, createCommand, shrink };
   }
   const flags = (options?.[index] ?? options?.[0])?.split(' ') ?? [];
   const hasPeer = file === 'particles.csv' && ['boosting', 'logistic'].includes(name);
@@ -93,17 +97,28 @@ function createJob({ name, file, options }: Kind, index: number, rows: number, s
     name: `train ${[name, file, ...flags].join(' ')}`,
     length,
     rows,
+    shrink,
     createCommand: (root) => ({ words: [node, join(root, 'build/perpetuum.mjs'), ...train()] }),
     ...(hasPeer && { createPeerCommand }),
   };
 }
 
 /** Each job gets up to a quarter more than its least rows. Jobs with the same input share a file. */
-export function drawJobs(seed: number): Job[] {
-  return kinds.flatMap((kind) =>
+export function drawJobs(seed: number, counts: Readonly<Record<Job['length'], number>>): Job[] {
+  const jobs = kinds.flatMap((kind) =>
     (kind.rows as readonly number[]).map((least, index) => {
       const factor = 1 + createPrng(seed + least).uniform() / 4;
       return createJob(kind, index, Number((least * factor).toPrecision(3)), seed);
     }),
   );
+  const order = shuffle(createPrng(seed), [...jobs.keys()]).map((i) => jobs[i]!);
+  const [short, long] = [
+    order.filter((job) => job.length === 'short'),
+    order.filter((job) => job.length === 'long'),
+  ];
+  return [
+    ...short.filter((job) => job.createPeerCommand),
+    ...short.filter((job) => !job.createPeerCommand).slice(0, counts.short),
+    ...long.slice(0, counts.long),
+  ];
 }
