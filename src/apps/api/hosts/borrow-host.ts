@@ -1,32 +1,39 @@
 // A shared host as one job sees it.
 import { throwIfAborted } from '../../../base/abort.ts';
 import { toFault } from '../../../base/errors.ts';
-import { limits } from '../../../base/limits.ts';
 import type { Host, JobHost } from '../../../engine/supervisor/host.ts';
-import type { CoreQueue } from './core-queue.ts';
+import { createCoreQueue, type CoreQueue } from './core-queue.ts';
 
 /** The host's runs and tasks, each of which first waits until `cores` has room for its workers. */
 function takeTurns(host: Host, cores: CoreQueue, revoked: AbortSignal): Partial<JobHost> {
-  const withCores = async <T>(count: number, signal: AbortSignal, body: () => Promise<T>) => {
-    await cores.take(count, signal);
+  const withCores = async <T>(
+    count: number,
+    signal: AbortSignal,
+    body: () => Promise<T>,
+    queue = cores,
+  ) => {
+    await queue.take(count, signal);
     try {
       throwIfAborted(revoked);
       return await body();
     } finally {
-      cores.end(count);
+      queue.end(count);
     }
   };
   return {
     // The other jobs of the call start threads too.
-    wake: (count = 0) => host.wake(count > limits.earlyWorkers ? count : 1),
+    wake: (count = 0) => host.wake(Math.max(1, count >> 1)),
     run: (program, request, hooks) =>
       withCores(request.workers ?? host.threads, hooks?.signal ?? revoked, () =>
         host.run(program, request, hooks),
       ),
     getTaskPool() {
       const pool = host.getTaskPool();
+      // Tasks are too short to start further threads for, while other jobs have work for the cores.
+      const started = createCoreQueue(Math.max(1, host.startedWorkers));
+      const take = (task: unknown) => withCores(1, revoked, () => pool.run(task));
       const run = (task: unknown) =>
-        withCores(1, revoked, () => pool.run(task)).catch(
+        withCores(1, revoked, () => take(task), started).catch(
           (thrown: unknown) => ({ ok: false, fault: toFault(thrown) }) as const,
         );
       return { ...pool, run };

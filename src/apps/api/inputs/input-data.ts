@@ -142,6 +142,7 @@ async function openTable(
   // The threads start while the rows are read.
   session.host.wake(countEarlyWorkers(call.job === 'fit' ? estimateTableEntries(input.X) : 0));
   const collected = await collecting;
+  session.host.wake(countEarlyWorkers(collected.rows * collected.table.names.length));
   const loaded = await loadCollected(session, collected, options);
   deferSpillRemoval(exits, session, loaded);
   const { createSpillPolicy: _policy, ...inMemory } = options;
