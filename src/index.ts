@@ -83,6 +83,13 @@ export { outOfRangeFeatures } from './apps/api/fitted/out-of-range.ts';
 export type { PredictionInterval } from './models/anywhere/row-model.ts';
 export { clone } from './apps/api/estimators/clone.ts';
 export { load } from './apps/api/fitted/load.ts';
+export {
+  VectorIndex,
+  type UpsertOptions,
+  type VectorHit,
+  type VectorIndexOptions,
+  type VectorSearchOptions,
+} from './apps/api/vector-index/vector-index.ts';
 export { toBytes } from './apps/api/fitted/model-bytes.ts';
 export type { FitTargets, TargetLists } from './apps/api/estimators/fit-targets.ts';
 export type { ExplainOptions, ShapOptions } from './apps/api/fitted/explain-request.ts';

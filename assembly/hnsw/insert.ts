@@ -7,7 +7,7 @@ import { EUCLIDEAN, INNER_PRODUCT } from '../models/near-metric';
 import { cellAt, distanceOf, keepSmallest, pushKey, sortHeap } from './keys';
 import { estimateDistance, estimateKeys } from './measure';
 import { aimAt, listBytes, locateList, Search, topLayer } from './search';
-import { descend, startWalk, walk } from './walk';
+import { descend, findNearestNode, startWalk, walk } from './walk';
 
 @binding export const MAX_LAYERS: i32 = 16;
 
@@ -19,33 +19,28 @@ export function choiceBytes(m: i32): usize {
 }
 
 /**
- * Fills a list from the heap `nearest`, the nearest node first. A node that is nearer to a chosen one than to the list's
- * owner is left out, so that the links point in different directions.
+ * Fills a list from the heap `nearest`, the nearest node first, behind its first `kept` bytes. A node that is nearer to a
+ * chosen one than to the list's owner is left out, so that the links point in different directions. Returns their end.
  */
-function chooseLinks(s: Search, list: usize, bytes: usize): void {
+export function chooseLinks(s: Search, list: usize, bytes: usize, kept: usize): usize {
   sortHeap(s.nearest, s.nearestBytes);
-  let to = list;
+  let to = list + kept;
   for (let at = s.nearest, end = at + s.nearestBytes; at < end && to < list + bytes; at += 8) {
     const distance = distanceOf(load<i64>(at));
     aimAt(s, load<i32>(at));
     let chosen = list;
-    while (chosen < to && !(estimateDistance(s, load<i32>(chosen)) < distance)) chosen += 4;
+    while (chosen < to && !(estimateDistance(s, load<i32>(chosen), distance) < distance)) chosen += 4;
     if (chosen < to) continue;
     store<i32>(to, load<i32>(at));
     to += 4;
   }
   memory.fill(to, 255, list + bytes - to);
-}
-
-function findNearestNode(s: Search): i32 {
-  let least = i64.MAX_VALUE;
-  for (let at = s.nearest, end = at + s.nearestBytes; at < end; at += 8) least = min(least, load<i64>(at));
-  return <i32>least;
+  return to;
 }
 
 /** Selects the metric by which the first (0) or the second (1) lists are chosen. */
 @inline
-function selectMetric(s: Search, which: i32): void {
+export function selectMetric(s: Search, which: i32): void {
   if (s.lists > 1) s.metric = which ? EUCLIDEAN : INNER_PRODUCT;
 }
 
@@ -67,9 +62,9 @@ function linkLayers(s: Search, which: i32, index: i32, batch: usize, choices: us
       store<i32>(end, cellAt(batch, i));
       end += <usize>(layer == 0 || topLayer(s, cellAt(batch, i)) >= layer) << 3;
     }
-    estimateKeys(s, s.next, end);
+    estimateKeys(s, s.next, end, s.nearestBytes < <usize>s.ef << 3 ? Infinity : distanceOf(load<i64>(s.nearest)));
     for (let at = s.next; at < end; at += 8) s.nearestBytes = keepSmallest(s.nearest, s.nearestBytes, <usize>s.ef << 3, load<i64>(at));
-    chooseLinks(s, choices + <usize>(which * MAX_LAYERS + layer) * bytes, bytes);
+    chooseLinks(s, choices + <usize>(which * MAX_LAYERS + layer) * bytes, bytes, 0);
   }
 }
 
@@ -89,10 +84,10 @@ function addLink(s: Search, which: i32, owner: i32, layer: i32, link: i32): void
   }
   store<i32>(end, link);
   aimAt(s, owner);
-  estimateKeys(s, s.next, end + 8);
+  estimateKeys(s, s.next, end + 8, Infinity);
   s.nearestBytes = 0;
   for (let at = s.next; at <= end; at += 8, s.nearestBytes += 8) pushKey(s.nearest, s.nearestBytes, load<i64>(at));
-  chooseLinks(s, list, bytes);
+  chooseLinks(s, list, bytes, 0);
 }
 
 /**

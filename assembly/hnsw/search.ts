@@ -13,6 +13,8 @@ import { cellAt } from './keys';
 
 /** What a filter says about a point. */
 @binding export const UNASKED: i32 = 0, ALLOWED: i32 = 1, REFUSED: i32 = 2;
+/** The states of a point in a graph that changes. repair.ts says how a node passes through them. */
+@binding export const LIVE: i32 = 0, DELETED: i32 = 1, RETIRED: i32 = 2, FREE: i32 = 3;
 
 @binding
 @unmanaged
@@ -24,6 +26,8 @@ export class Search {
   points: usize;
   starts: usize;
   columns: usize;
+  /** For the cosine of dense points that are stored as they were given: an f32 for each, which scales it to length 1. Or 0. */
+  factors: usize;
 
   m: i32;
   /** Lists of a node in a layer: 1, or 2 for the inner product. */
@@ -32,6 +36,8 @@ export class Search {
   upperLinks: usize;
   upperStarts: usize;
   copies: usize;
+  /** A byte for each point, such as LIVE; or 0 if all are. */
+  states: usize;
   /** A node of the top layer, or −1 without a graph; and the number of nodes. */
   entry: i32;
   nodes: i32;
@@ -40,18 +46,21 @@ export class Search {
   x: usize;
   xColumns: usize;
   xBytes: usize;
+  xFactor: f32;
   /** A query wants the k nearest points that rank at most `limit`. A walk keeps `ef` nodes, and all up to `reach`. */
   k: i32;
   limit: f32;
   ef: i32;
   reach: f32;
+  /** The nodes that a walk keeps in the layers that it only passes. */
+  upperEf: i32;
   /** A byte for each point, such as ALLOWED; or 0. */
   filter: usize;
 
   /** A byte for each point, which equals `stamp` once the walk has met it. */
   visits: usize;
   stamp: i32;
-  /** Nodes that the walk has met, and how many of them are allowed. */
+  /** Live nodes that the walk has met, and how many of them are allowed. */
   met: i32;
   metAllowed: i32;
   /** Keys of the points that are measured next. */
@@ -86,10 +95,21 @@ export function locateList(s: Search, point: i32, layer: i32): usize {
   return s.upperLinks + <usize>((cellAt(s.upperStarts, point) + layer - 1) * s.lists) * listBytes(s, 1);
 }
 
+@inline
+export function readState(s: Search, point: i32): i32 {
+  return s.states ? <i32>load<u8>(s.states + <usize>point) : LIVE;
+}
+
+@inline
+export function readFactor(s: Search, point: i32): f32 {
+  return s.factors ? load<f32>(s.factors + (<usize>point << 2)) : 1;
+}
+
 /** Makes a stored point the vector that distances are measured from. */
 export function aimAt(s: Search, point: i32): void {
   if (!s.starts) {
     s.x = s.points + <usize>point * (<usize>s.d << 2);
+    s.xFactor = readFactor(s, point);
     return;
   }
   const first = <usize>cellAt(s.starts, point) << 2;

@@ -1,8 +1,8 @@
 // Best-first search in one layer of the graph. It follows the links of the nearest node that it has not yet left, until
-// that is farther than the `ef` nearest. Nodes that a filter refuses are passed through, but not kept.
-import { cellAt, pushKey, replaceLargest, toKey } from './keys';
+// that is farther than the `ef` nearest. Nodes that are deleted, or that a filter refuses, are passed through, but not kept.
+import { cellAt, distanceOf, pushKey, replaceLargest, toKey } from './keys';
 import { estimateKeys } from './measure';
-import { ALLOWED, listBytes, locateList, Search, topLayer, UNASKED } from './search';
+import { ALLOWED, listBytes, LIVE, locateList, readState, Search, topLayer, UNASKED } from './search';
 
 /** How a walk ends. ASKS: the filter must first say whether the `next` nodes and their copies are allowed. */
 @binding export const ARRIVED: i32 = 0, ASKS: i32 = 1, GAVE_UP: i32 = 2;
@@ -21,7 +21,7 @@ export function startWalk(s: Search, node: i32): void {
 
 /** Makes the unvisited links of a node the `next` ones. */
 @inline
-function followLinks(s: Search, node: i32, layer: i32): void {
+export function followLinks(s: Search, node: i32, layer: i32): void {
   const visits = s.visits, stamp = s.stamp;
   let to = s.next;
   for (let i = 0, end = locateList(s, node, layer); i < s.lists; i++) {
@@ -55,9 +55,11 @@ export function walk(s: Search, layer: i32, ef: i32, isFiltered: bool): i32 {
   const reach = layer || s.reach == -Infinity ? i64.MIN_VALUE : toKey(s.reach, -1);
   for (;;) {
     if (isFiltered && isAnyUnasked(s)) return ASKS;
-    estimateKeys(s, s.next, s.next + s.nextBytes);
+    estimateKeys(s, s.next, s.next + s.nextBytes, s.nearestBytes < efBytes ? Infinity : distanceOf(max(load<i64>(nearest), reach)));
     for (let at = s.next, end = at + s.nextBytes; at < end; at += 8) {
-      const key = load<i64>(at), isAllowed = !isFiltered || isAnyCopyAllowed(s, <i32>key);
+      const key = load<i64>(at), isLive = readState(s, <i32>key) == LIVE;
+      const isAllowed = isLive && (!isFiltered || isAnyCopyAllowed(s, <i32>key));
+      s.met += <i32>isLive;
       s.metAllowed += <i32>isAllowed;
       const isFull = s.nearestBytes >= efBytes && max(key, load<i64>(nearest)) > reach;
       if (isFull && key > load<i64>(nearest)) continue;
@@ -71,7 +73,6 @@ export function walk(s: Search, layer: i32, ef: i32, isFiltered: bool): i32 {
       }
     }
     // By the share of allowed nodes so far, a scan of all allowed points would have measured fewer.
-    s.met += <i32>(s.nextBytes >> 3);
     if (<i64>s.met * <i64>s.met > <i64>s.count * <i64>(s.metAllowed + 1)) return GAVE_UP;
     if (s.frontierBytes == 0) break;
     const key = ~load<i64>(frontier);
@@ -83,13 +84,19 @@ export function walk(s: Search, layer: i32, ef: i32, isFiltered: bool): i32 {
   return ARRIVED;
 }
 
-/** Goes greedily from the entry through the layers above `layer`. Returns the node at which it ends. */
+export function findNearestNode(s: Search): i32 {
+  let least = i64.MAX_VALUE;
+  for (let at = s.nearest, end = at + s.nearestBytes; at < end; at += 8) least = min(least, load<i64>(at));
+  return <i32>least;
+}
+
+/** Goes from the entry through the layers above `layer`. Returns the node at which it ends. */
 export function descend(s: Search, layer: i32): i32 {
   let node = s.entry;
   for (let above = topLayer(s, node); above > layer; above--) {
     startWalk(s, node);
-    walk(s, above, 1, false);
-    node = load<i32>(s.nearest);
+    walk(s, above, s.upperEf, false);
+    node = findNearestNode(s);
   }
   return node;
 }

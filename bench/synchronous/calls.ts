@@ -40,6 +40,7 @@ type Reasons = {
     | `DummyClassifierModel.${'predictOne' | 'predictProbaOne'}`
     | `MatrixFactorizationModel.${'rowOf' | 'tensor'}`
     | 'TargetsModel.of'
+    | `VectorIndex.${'get' | 'has' | 'keys'}`
     | 'exitCodeOf';
   'one dot product of two rows of factors': 'MatrixFactorizationModel.predictOne';
   'declares a custom program, or runs in its threads':

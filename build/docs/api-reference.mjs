@@ -22,7 +22,7 @@ const topics = [
     'Clustering and dimensionality reduction',
     /api\/estimators\/(kmeans|dbscan|hdbscan|gaussian-mixture|factors|umap|autoencoder)\.ts/,
   ],
-  ['Nearest neighbour search', /api\/estimators\/nearest-neighbors/],
+  ['Nearest neighbour search', /api\/(estimators\/nearest-neighbors|vector-index)/],
   ['Anomaly detection', /api\/estimators\/isolation-forest/],
   ['Recommendations', /api\/\w+\/(mf|recommend|rating)|factors\/mf/],
   ['Topic models', /api\/estimators\/lda/],

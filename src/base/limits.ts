@@ -43,6 +43,8 @@ export const limits = {
   inlineWorkMax: 2 ** 22,
   /** Neighbours that a radius query finds for all rows of a call. As lists of numbers they take about 1 GiB of the heap. */
   radiusNeighboursMax: 50_000_000,
+  /** Slots of a `VectorIndex`. A `Map` holds twice as many entries, and counts deleted ones until half of it are such. */
+  indexedVectorsMax: 2 ** 23,
   /** The share of the JavaScript heap that the results of one batch may take. Near a full heap, V8 ends the process. */
   resultHeapShare: 0.75,
   /** Rows of a batch whose results show how large all will be. With `classesMax` probabilities each, they take 256 MiB. */

@@ -493,9 +493,30 @@ function listFunctionCases(context: Context, inputs: Inputs, module: string) {
     withMargins('ridge', 'numbers', 1, () => new library.Ridge()),
     withMargins('Poisson', 'numbers', 1, () => new library.PoissonRegressor()),
   ];
+  const listIds = () => inputs.weights().map((_, row) => row);
+  const createIndex = () => new library.VectorIndex<number>({ m: 2, efConstruction: 2 });
+  const fillIndex = async () => {
+    const index = createIndex();
+    await invoke(index, 'upsert', [listIds(), ...forms.unlabelled()]);
+    return index;
+  };
   /** Methods with arguments that `listArguments` does not make. The first is the owner. */
   const methodCases: Readonly<Record<string, readonly Case[]>> = {
-    save: [['a forest', async () => [await fitForest(), createFolder(), {}]]],
+    save: [
+      ['a forest', async () => [await fitForest(), createFolder(), {}]],
+      ['a vector index', async () => [await fillIndex(), createFolder(), {}]],
+    ],
+    upsert: [['a vector index', () => [createIndex(), listIds(), ...forms.unlabelled(), {}]]],
+    delete: [['a vector index', async () => [await fillIndex(), listIds(), {}]]],
+    search: [
+      [
+        'a vector index',
+        async () => {
+          const index = await fillIndex();
+          return [index, index.get(0), { k: Infinity }];
+        },
+      ],
+    ],
     recommend: [
       [
         'a program, many items',
@@ -602,7 +623,11 @@ export async function listAsyncCalls(folder: string) {
       },
     })),
   );
-  const classes = new Set([...fitted.map(({ kind }) => kind), ...others.classes]);
+  const classes = new Set([
+    ...fitted.map(({ kind }) => kind),
+    ...others.classes,
+    library.VectorIndex,
+  ]);
   return {
     calls: [...fitted.flatMap(({ calls }) => calls), ...others.calls, ...functionCalls],
     uncovered: listUncovered(Object.keys(getCases(200)), classes),

@@ -114,7 +114,11 @@ export const interfaces: readonly GroupInterface[] = [
   // The library has a class for each model, with the types of its options: it also imports the files of the registry.
   {
     users: ['apps'],
-    entries: ['src/models/factors/mf/ids.ts', 'src/models/linear/shared/default-penalty.ts'],
+    entries: [
+      'src/models/factors/mf/ids.ts',
+      'src/models/vector-index/',
+      'src/models/linear/shared/default-penalty.ts',
+    ],
   },
   // Jobs as data, and the functions that run them.
   {

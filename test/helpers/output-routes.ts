@@ -333,6 +333,11 @@ const libraryRoutes: readonly OutputRoute[] = [
     'NearestNeighborsModel',
     onRows((P, rows) => new P.NearestNeighbors(dropping).fit(rows)),
   ),
+  saving('VectorIndex', async ({ library: P }) => {
+    const index = new P.VectorIndex<number>(one);
+    await index.upsert([...matrix.keys()], matrix);
+    return index;
+  }),
   saving(
     'IsolationForestModel',
     onRows((P, rows) => new P.IsolationForest({ ...dropping, nEstimators: 3 }).fit(rows)),

@@ -9,7 +9,11 @@ import type { World } from '../../base/world.ts';
 import { tensorBytes } from '../../models/store/tensors.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { loadModel, type LoadedModel, type OnDiskSelector } from '#node/models/store/saved';
-import { createLibraryOnlyError, isPlainModel } from '../../models/store/library-models.ts';
+import {
+  createLibraryOnlyError,
+  isPlainModel,
+  isVectorIndex,
+} from '../../models/store/library-models.ts';
 import { validateSavedModel } from '../../models/store/stored.ts';
 import type { Tensor, TrainedModel } from '../../models/core/model.ts';
 import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
@@ -35,6 +39,7 @@ async function resolveModel(
   if (program !== undefined)
     return (await import('#node-lazy/jobs/custom/user-program')).loadUserModel(program);
   if (isPlainModel(trained)) throw createLibraryOnlyError(directory, `a ${trained.model} model`);
+  if (isVectorIndex(trained)) throw createLibraryOnlyError(directory, 'a VectorIndex');
   const model = await findModel(trained.model);
   if (model !== undefined) return model;
   const rule = `${directory} contains a "${trained.model}" model, which this version does not support here`;

@@ -20,7 +20,7 @@ import { singlePassOptions } from '../core/options/unused.ts';
 import { checkShape } from '../core/warm-start/warm-start-checks.ts';
 import { storeSearchPoints } from './graph.ts';
 import { estimateIndexBytes } from './hnsw/build.ts';
-import { hnswLimits, type HnswOptions } from './hnsw/stored.ts';
+import { hnswLimits, indexDefaults, type HnswOptions } from './hnsw/stored.ts';
 import { explainMetricOrigin, searchMetricOption } from './metric.ts';
 import { queryPoints } from './query.ts';
 import { describeNeighbours } from './search.ts';
@@ -31,8 +31,6 @@ export { createPointFinder, type RowFacts, type RowQuery } from './one-row.ts';
 export { askFilter, estimateVisits, resolveGoal, type PointQuery } from './query.ts';
 export type { NearestPoints } from './ranks.ts';
 export { queryPoints, type NeighboursFacts };
-
-const indexDefaults: HnswOptions = { m: 16, efConstruction: 200, efSearch: 64 };
 
 /** These options have no constant default, since a warm start keeps the model's values. */
 const indexOptions = {

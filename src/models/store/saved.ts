@@ -35,7 +35,7 @@ import {
   type ModelDestination,
 } from './model-folder.ts';
 import { stopOnAbort, withHostGroup, writeWeights, type CardFields } from './weights.ts';
-import { createLibraryOnlyError, pipelineCardName } from './library-models.ts';
+import { createLibraryOnlyError, isVectorIndex, pipelineCardName } from './library-models.ts';
 import { loadLatest } from './reload.ts';
 import type { HostGroup } from './host-group.ts';
 
@@ -241,7 +241,12 @@ export async function loadModel(
 ): Promise<LoadedModel> {
   const load = async (folder: string) => {
     const parsed = await readCard(folder);
-    const onDisk = await selectOnDisk(parsed);
+    // The vectors of an index go straight from the files into its own memory.
+    const isIndex = isVectorIndex(parsed.card);
+    // It has always had a checksum, and has no rules to be validated by.
+    if (isIndex && !parsed.sealed)
+      throw new SystemError('ERR_CHECKPOINT', `${directory}: ${cardName} lacks its checksum`);
+    const onDisk = isIndex ? ['points'] : await selectOnDisk(parsed);
     const staysOnDisk = (tensor: Tensor, all: readonly Tensor[]) => {
       if (tensor.type === 'U8') return false;
       if (typeof onDisk === 'boolean') return onDisk && areLarge([tensor]);
@@ -250,7 +255,7 @@ export async function loadModel(
       return isNamed(tensor) && areLarge(all.filter(isNamed));
     };
     // A downloaded model is a private copy already.
-    const needsCopy = isLongLived && folder === directory;
+    const needsCopy = isLongLived && folder === directory && !isIndex;
     const mark = arena.mark();
     return readWeights(folder, parsed, { arena, staysOnDisk, needsCopy, signal }).catch(
       (thrown: unknown) => {

@@ -47,6 +47,9 @@ const calls = {
   explain: (options) => model.explain(X, options),
   predict: (options) => model.predict(X, options),
   recommend: (options) => recommender.recommend(1, options),
+  VectorIndex: (options) => new P.VectorIndex(options),
+  upsert: (options) => new P.VectorIndex().upsert('a', X[0], options),
+  'VectorIndex.search': (options) => new P.VectorIndex().search(X[0], options),
   silhouetteScore: (options) => P.silhouetteScore(X, y, options),
   ...forExports(/^crossVal/, (call, options) => call(tree(), X, y, { cv: 2, ...options })),
   ...forExports(

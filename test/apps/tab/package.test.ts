@@ -137,7 +137,7 @@ test('tab: a failed fit does not affect the next one', async () => {
 
 test('tab: exports every estimator class', () => {
   const nodeOnly =
-    /^(ClassificationModel|Pipeline|LeaveOneOut)$|^(Dummy|Polynomial|Voting|Stacking|Calibrated)|^(Lasso|ElasticNet|Ridge|Logistic).*CV$|Split$|KFold|Scaler/;
+    /^(ClassificationModel|Pipeline|LeaveOneOut|VectorIndex)$|^(Dummy|Polynomial|Voting|Stacking|Calibrated)|^(Lasso|ElasticNet|Ridge|Logistic).*CV$|Split$|KFold|Scaler/;
   const models = Object.entries(library).filter(
     ([name, value]) => /^[A-Z]/.test(name) && !nodeOnly.test(name) && typeof value === 'function',
   );

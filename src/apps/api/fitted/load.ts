@@ -35,7 +35,7 @@ import { ScalerModel, type ScalerState } from '../pipelines/scaler-model.ts';
 import { MinMaxScaler, RobustScaler, StandardScaler } from '../pipelines/scalers.ts';
 import { openBytes } from './model-bytes.ts';
 import { MultiOutputModel } from './multi-output-model.ts';
-import { isPlainModel } from '../../../models/store/library-models.ts';
+import { isPlainModel, isVectorIndex } from '../../../models/store/library-models.ts';
 import type { RowChecks } from './strict.ts';
 import { TargetsModel, type TargetModel } from './targets-model.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
@@ -43,6 +43,8 @@ import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts
 import { throwIfAborted } from '../../../base/abort.ts';
 import type { FittedOn } from './row-types.ts';
 import { toPath } from '../options/paths.ts';
+import { openVectorIndex, VectorIndex } from '../vector-index/vector-index.ts';
+import type { Id } from '../../../models/factors/mf/ids.ts';
 import { findOffsetColumns } from './library-model.ts';
 
 const isProgram = (type: unknown): type is ProgramOrModule =>
@@ -235,6 +237,12 @@ export function load<Expected = unknown>(
   type: typeof PipelineModel | typeof Pipeline,
   options?: AbortOptions,
 ): Promise<Loaded<PipelineModel, Expected>>;
+/** Reads a saved `VectorIndex`. For ids that are numbers, write `load<number>(directory, VectorIndex)`. */
+export function load<Key extends Id = string>(
+  directory: string | URL,
+  type: typeof VectorIndex<NoInfer<Key>>,
+  options?: AbortOptions,
+): Promise<VectorIndex<Key>>;
 /** Reads a model trained by a custom algorithm. Pass the program, or its module. */
 export function load(
   directory: string | URL,
@@ -270,6 +278,10 @@ export async function load(given: Saved, ...rest: unknown[]): Promise<object> {
   if (fitted.facts.program !== undefined) {
     const rule = `${directory} contains ${fitted.model}, a custom algorithm`;
     throw new SystemError('ERR_CONFIG', `${rule}: use load(…, program), or pass its module`);
+  }
+  if (isVectorIndex(fitted)) {
+    if (type === undefined || type === VectorIndex) return openVectorIndex(fitted, signal);
+    throw new SystemError('ERR_CONFIG', `${directory} holds an index: use load(…, VectorIndex)`);
   }
   const plain = openPlainModel(fitted, type);
   if (plain !== undefined) return plain;

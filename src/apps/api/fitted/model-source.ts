@@ -8,7 +8,7 @@ import {
   type PipelineCard,
 } from '../pipelines/pipeline-model.ts';
 import { loadFitted, type Fitted } from './fitted.ts';
-import { isPlainModel } from '../../../models/store/library-models.ts';
+import { isPlainModel, isVectorIndex } from '../../../models/store/library-models.ts';
 
 /** A folder or bytes with a saved model or pipeline. */
 export type ModelSource = {
@@ -33,6 +33,7 @@ export const openFolder = (directory: string, signal: AbortSignal | undefined): 
         isLongLived: onDisk !== undefined,
         signal,
       });
-      return isPlainModel(loaded.trained) ? loaded : attachCode(directory, arena, loaded);
+      const hasNoCode = isPlainModel(loaded.trained) || isVectorIndex(loaded.trained);
+      return hasNoCode ? loaded : attachCode(directory, arena, loaded);
     }),
 });

@@ -30,15 +30,18 @@ function markIndices(indices: Iterable<unknown>, rows: number): Uint8Array {
   throw configError('a mask as filter must be a list of booleans, or a Uint8Array', 'numbers');
 }
 
+/** A promise is truthy, so an asynchronous filter would allow everything. */
+export const refusePromises =
+  <Key>(filter: (key: Key) => unknown) =>
+  (key: Key): unknown => {
+    const answer = filter(key);
+    if (isPromise(answer)) throw configError('filter must return true or false', 'a promise');
+    return answer;
+  };
+
 /** `isKept`: it is used after the call has returned, so a mask is copied. @throws ERR_CONFIG */
 export function toPredicate(filter: RowFilter, rows: number, isKept: boolean): Predicate {
-  if (typeof filter === 'function') {
-    return (index) => {
-      const answer = filter(index);
-      if (isPromise(answer)) throw configError('filter must return true or false', 'a promise');
-      return answer;
-    };
-  }
+  if (typeof filter === 'function') return refusePromises(filter);
   if (typeof filter !== 'object' || !(Symbol.iterator in filter))
     throw configError('filter must be a function, a list of row indices, or a mask', filter);
   if (isMask(filter) && filter.length !== rows)

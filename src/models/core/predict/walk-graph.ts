@@ -3,10 +3,10 @@
 import { isFloat32Array } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { sumBy } from '../../../base/lists.ts';
-import { forEachRange, type Steps } from '../../../base/steps.ts';
+import { forEachRange, runToCompletion, type Steps } from '../../../base/steps.ts';
 import { align } from '../../../engine/memory/address.ts';
 import { ALLOWED, REFUSED, UNASKED } from '../../../engine/memory/bindings/hnsw/search.ts';
-import { ASKS, GAVE_UP } from '../../../engine/memory/bindings/hnsw/walk.ts';
+import { GAVE_UP } from '../../../engine/memory/bindings/hnsw/walk.ts';
 import { createPrivateMemory } from '../../../engine/memory/workspace.ts';
 import { createTensorLookup, type NamedTensor, type TensorValues } from '../../store/tensors.ts';
 import {
@@ -21,6 +21,7 @@ import {
   createSearcher,
   describeGoal,
   describeSpace,
+  walkToQuery,
 } from '../../neighbours/hnsw/searcher.ts';
 import { graphTensors } from '../../neighbours/hnsw/stored.ts';
 
@@ -68,7 +69,7 @@ function createRowWriter({ allocate, f32, i32 }: Memory, { features, entries }: 
 }
 
 function createFinder(memory: Memory, facts: RowFacts, tensors: readonly MovableTensor[]) {
-  const [{ kernels, u8, i32 }, { rows }, lookup] = [memory, facts, createTensorLookup(tensors)];
+  const [{ kernels, u8 }, { rows }, lookup] = [memory, facts, createTensorLookup(tensors)];
   const locate = (name: string) =>
     tensors.find((tensor) => tensor.name === name)!.values.byteOffset;
   const search = createSearcher(memory, describeSpace(facts, locate), {
@@ -76,7 +77,7 @@ function createFinder(memory: Memory, facts: RowFacts, tensors: readonly Movable
     nearest: rows,
   });
   const [scale, write] = [createRowScaler(facts, lookup), createRowWriter(memory, facts)];
-  const [copies, filter] = [lookup.integers('copies'), memory.allocate(rows)];
+  const filter = memory.allocate(rows);
   const answers = u8.subarray(filter, filter + rows);
   return (row: ArrayLike<number>, { allows, ...goal }: RowQuery): NearestPoints => {
     search.set(describeGoal({ efSearch: facts.hnsw!.efSearch, ...goal }));
@@ -86,15 +87,7 @@ function createFinder(memory: Memory, facts: RowFacts, tensors: readonly Movable
     const ask = (point: number) => {
       if (answers[point] === UNASKED) answers[point] = allows!(point) ? ALLOWED : REFUSED;
     };
-    kernels.hnsw_begin(search.at);
-    let ending;
-    while ((ending = kernels.hnsw_walk(search.at)) === ASKS) {
-      const next = search.get('next') / 4;
-      for (let at = next, end = next + search.get('nextBytes') / 4; at < end; at += 2) {
-        for (let point = i32[at]!; point >= 0; point = copies[point]!) ask(point);
-      }
-    }
-    if (ending === GAVE_UP) {
+    if (runToCompletion(walkToQuery(memory, search, ask)) === GAVE_UP) {
       if (allows) for (let point = 0; point < rows; point++) ask(point);
       kernels.hnsw_scan(rows, 0, search.at);
     }

@@ -10,7 +10,6 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachInSteps, forEachRange, type Steps } from '../../../base/steps.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { MAX_LAYERS } from '../../../engine/memory/bindings/hnsw/insert.ts';
 import type { Session, Tensor } from '../../core/model.ts';
 import { runLocal } from '../../core/train/run.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../core/train/size-estimate.ts';
@@ -19,6 +18,7 @@ import type { PointModel } from '../stored.ts';
 import { connectNodes } from './connect.ts';
 import { estimateLinkBytes, linkNodes } from './link.ts';
 import { hnswOrder } from './order.ts';
+import { countLinkCandidates, drawTopLayer } from './plan.ts';
 import { describeSpace } from './searcher.ts';
 import { countLists, type HnswOptions } from './stored.ts';
 
@@ -46,9 +46,7 @@ function* growGraph(arena: Arena, { rows, m, lists, randomState, from }: Growth)
   ];
   starts[0] = 0;
   yield* forEachInSteps(rows - before, 8, (i) => {
-    let top = 0;
-    while (top < MAX_LAYERS - 1 && prng.below(m) === 0) top++;
-    starts[before + i + 1] = starts[before + i]! + top;
+    starts[before + i + 1] = starts[before + i]! + drawTopLayer(prng, m);
   });
   const upperLinks = yield* grow('upperLinks', starts[rows]! * m * lists);
   return [
@@ -82,7 +80,8 @@ export async function indexPoints(
   const hnsw = { entry: -1, nodes: 0, ...from?.facts.hnsw, m, efConstruction, efSearch };
   const model = { tensors: [...points.tensors, ...tensors] };
   const space = describeSpace({ ...points.facts, hnsw }, (name) => findTensor(model, name)!.at);
-  const [ef, mark] = [Math.max(m, Math.ceil(efConstruction / lists)), arena.mark()];
+  const ef = countLinkCandidates({ m, efConstruction, metric: points.facts.metric });
+  const mark = arena.mark();
   const { buffers } = await runLocal(session, hnswOrder, {
     data,
     randomState,

@@ -4,8 +4,12 @@ import { forEachInSteps, type Steps } from '../../../base/steps.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Space } from './searcher.ts';
 
+type Cells = Pick<Arena, 'i32'>;
+
+const REACHED = 255;
+
 /** The first list of a point in the bottom layer: the nearest first, and then −1. That of a copy is empty. */
-export function viewLinks({ i32 }: Arena, { links, lists, m }: Space, point: number): Int32Array {
+export function viewLinks({ i32 }: Cells, { links, lists, m }: Space, point: number): Int32Array {
   const first = links / 4 + point * lists * 2 * m;
   return i32.subarray(first, first + 2 * m);
 }
@@ -18,13 +22,18 @@ export function addLink(list: Int32Array, link: number): number {
   return replaced;
 }
 
-export function* connectNodes(arena: Arena, space: Space): Steps {
+/** `marks`: a byte for each point, which is overwritten. A point whose byte is not 0 is deleted: no path leads through it, and no new link to it. */
+export function* connectNodes(
+  arena: Cells,
+  space: Space,
+  marks = new Uint8Array(space.count),
+): Steps {
   const [{ i32 }, { count, entry, links, lists, m }] = [arena, space];
-  const [isReached, queue] = [new Uint8Array(count), new Int32Array(count)];
+  const queue = new Int32Array(count);
   let [first, last] = [0, 0];
   const reach = (node: number) => {
-    if (node < 0 || isReached[node] === 1) return;
-    isReached[node] = 1;
+    if (node < 0 || marks[node] !== 0) return;
+    marks[node] = REACHED;
     queue[last++] = node;
   };
   function* spread(): Steps {
@@ -36,18 +45,18 @@ export function* connectNodes(arena: Arena, space: Space): Steps {
     }
   }
   // The entry itself may have no incoming link.
-  reach(viewLinks(arena, space, entry)[0]!);
+  reach(viewLinks(arena, space, entry).find((link) => marks[link] === 0) ?? entry);
   yield* spread();
   for (let node = 0; node < count; node++) {
-    if (isReached[node] === 1) continue;
+    if (marks[node] !== 0) continue;
     yield;
     const own = viewLinks(arena, space, node);
     if (own[0]! < 0) continue;
-    const near = Array.from(own).filter((link) => isReached[link] === 1);
+    const near = Array.from(own).filter((link) => marks[link] === REACHED);
     const owner = near.find((link) => viewLinks(arena, space, link).includes(-1)) ?? near[0];
     // The path to a replaced link now leads through the node.
     const replaced = addLink(viewLinks(arena, space, owner ?? queue[last - 1]!), node);
-    if (replaced >= 0 && !own.includes(replaced)) addLink(own, replaced);
+    if (marks[replaced] === REACHED && !own.includes(replaced)) addLink(own, replaced);
     reach(node);
     yield* spread();
   }

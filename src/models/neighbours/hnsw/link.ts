@@ -17,10 +17,8 @@ import {
 import type { Session } from '../../core/model.ts';
 import { runLocal } from '../../core/train/run.ts';
 import { findHostShare } from '../host-share.ts';
+import { batchNodes } from './plan.ts';
 import { countSearcherBytes, createSearcher, type Searcher, type Space } from './searcher.ts';
-
-/** Nodes of a batch. Each is compared with the batch's earlier ones, which adds a few percent to its walk. */
-const batchNodes = 256;
 
 type LinkOptions = {
   readonly space: Space;

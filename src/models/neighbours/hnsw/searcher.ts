@@ -2,8 +2,11 @@
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { ArrayType } from '../../../engine/memory/arrays.ts';
 import { SCAN_POINTS, Search } from '../../../engine/memory/bindings/hnsw/search.ts';
+import { ASKS } from '../../../engine/memory/bindings/hnsw/walk.ts';
+import type { Kernels } from '../../../engine/memory/signatures.ts';
 import { viewStruct } from '../../../engine/memory/struct.ts';
 import { sumBy } from '../../../base/lists.ts';
+import type { Steps } from '../../../base/steps.ts';
 import { metricCodes } from '../metric.ts';
 import type { PointFacts } from '../stored.ts';
 import { countLists, graphTensors } from './stored.ts';
@@ -66,7 +69,15 @@ export function createSearcher(memory: SearchMemory, space: Space, capacity: Cap
   for (const [name, bytes] of sizeBuffers(space, capacity))
     search.set({ [name]: memory.allocate(bytes) });
   // After its last stamp, a walk clears the visits.
-  search.set({ ...space, stamp: 255, filter: 0, reach: -Infinity });
+  search.set({
+    ...space,
+    stamp: 255,
+    filter: 0,
+    factors: 0,
+    states: 0,
+    upperEf: 1,
+    reach: -Infinity,
+  });
   return search;
 }
 
@@ -84,3 +95,22 @@ export const describeGoal = ({ k, efSearch, limit }: Goal) =>
   limit === undefined
     ? { k, ef: Math.max(k, efSearch), limit: MAX_FLOAT32, reach: -Infinity }
     : { k, ef: efSearch, limit, reach: limit + REACH_MARGIN * Math.abs(limit) };
+
+type Walker = Pick<Arena, 'i32'> & { readonly kernels: Pick<Kernels, 'hnsw_begin' | 'hnsw_walk'> };
+
+/** Walks to the query of a search, and returns how that has ended. `ask` writes the filter's answer about a point. */
+export function* walkToQuery(
+  { kernels, i32 }: Walker,
+  search: Searcher,
+  ask: (point: number) => void,
+): Steps<number> {
+  const [next, copies] = [search.get('next') / 4, search.get('copies') / 4];
+  kernels.hnsw_begin(search.at);
+  let ending;
+  for (; (ending = kernels.hnsw_walk(search.at)) === ASKS; yield) {
+    for (let at = next, end = next + search.get('nextBytes') / 4; at < end; at += 2) {
+      for (let point = i32[at]!; point >= 0; point = i32[copies + point]!) ask(point);
+    }
+  }
+  return ending;
+}

@@ -9,6 +9,8 @@ export type HnswFacts = HnswOptions & Readonly<Record<'entry' | 'nodes', number>
 
 export const graphTensors = ['links', 'upperLinks', 'upperStarts', 'copies'] as const;
 
+export const indexDefaults: HnswOptions = { m: 16, efConstruction: 200, efSearch: 64 };
+
 export const hnswLimits = { minM: 2, maxM: 256, maxEf: 100_000 } as const;
 
 /** Lists of a node in a layer. */

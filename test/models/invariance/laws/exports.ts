@@ -57,6 +57,7 @@ const others = Object.values({
     makePipeline makeScorer toBytes SystemError`,
   'other names, and other forms of these': `Pipeline pipeline outOfRangeFeatures auc`,
   'files, whose models are the cells of table.ts': `train readCsv readTable exitCodeOf`,
+  'no estimator; its own test compares it with a Map': 'VectorIndex',
   'sample data': `makeCircles makeMoons makeRegression`,
   'custom algorithms': `run defineCoordinates defineRotation
     defineDocuments defineProgram defineRatings defineRows defineSamples createCoordinator

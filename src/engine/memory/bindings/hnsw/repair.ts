@@ -1,0 +1,2 @@
+// The build writes this file from assembly/hnsw/repair.ts.
+export const CANDIDATES_PER_LINK = 4;
