@@ -45,7 +45,7 @@ async function runOne(name, words) {
   const origin = { ...describeMachine(), ...describeCommit(listMeasuredFiles(name)) };
   const options = words.filter((word) => !['--no-build', '--save'].includes(word));
   // With PERPETUUM_WIDE_TILES=on, the benchmark's own process gets wide tiles too.
-  const args = [...listArguments(name, tiles.listRevectorizerFlags(false)), ...options];
+  const args = [...listArguments(name, tiles.listRevectorizerFlags()), ...options];
   const { report, failure } = await runNode(args, process.env);
   if (!failure && words.includes('--save')) {
     writeReport(root, { name, report }, origin);
@@ -78,10 +78,7 @@ async function runAll() {
   if (!(minutes > 0)) refuse('--minutes takes a positive number.');
   const conditions = { ...describeMachine(), peers: await checkRequirements(), seed, smoke };
   const steps = listSteps(seed, smoke).map((step) => {
-    const program = listArguments(
-      step.benchmark,
-      step.hasWideTiles ? [tiles.revectorizerFlag] : [],
-    );
+    const program = listArguments(step.benchmark, []);
     return { ...step, args: [...program, ...step.options, ...(smoke ? ['--smoke'] : [])] };
   });
   await build(listBenchmarks());

@@ -5,11 +5,14 @@
 //
 // The 16 sums of a wide tile fit into the registers only if V8 merges pairs of vectors into 256-bit instructions
 // (--experimental-wasm-revectorize). It can, because each pair is loaded and stored at adjacent constant offsets.
+// Wide tiles are compiled apart (../tiles), and called through the table.
 //
-// Types: E, of the elements of A; T, of B and C. They are f32 or f64; or both are i16, in pairs with i32 sums.
+// Types: E, of the elements of A; T, of B and C. They are f32 or f64; or both are i16, in pairs with i32 sums;
+// or both are i8, in fours with i32 sums. The bytes of B must be from 0 to 127, so that all machines agree.
+// With u8 for T, these products are emulated.
 import { low64 } from '../simd';
 
-/** Address of a word that the host sets to 1 if V8 merges vectors. It lies below the constants of the kernels. */
+/** Address of a word that the host sets to 1 if the table has the wide tiles. It lies below the constants of the kernels. */
 @binding const WIDE_TILES_AT: usize = 512;
 
 /** Bytes in a row of the widest tile that is in use. */
@@ -32,6 +35,11 @@ export const PACKED: i32 = 3;
 // @ts-ignore: decorator
 @inline
 function multiplyAdd<T>(a: v128, b: v128, sums: v128): v128 {
+  if (sizeof<T>() == 1) {
+    if (ASC_FEATURE_RELAXED_SIMD && isSigned<T>()) return i32x4.relaxed_dot_i8x16_i7x16_add_s(a, b, sums);
+    const even = i32x4.dot_i16x8_s(i16x8.shr_s(i16x8.shl(a, 8), 8), v128.and(b, i16x8.splat(0xff)));
+    return i32x4.add(sums, i32x4.add(even, i32x4.dot_i16x8_s(i16x8.shr_s(a, 8), i16x8.shr_u(b, 8))));
+  }
   if (sizeof<T>() == 2) return i32x4.add(sums, i32x4.dot_i16x8_s(a, b));
   if (ASC_FEATURE_RELAXED_SIMD) return sizeof<T>() == 4 ? f32x4.relaxed_madd(a, b, sums) : f64x2.relaxed_madd(a, b, sums);
   return v128.add<T>(v128.mul<T>(a, b), sums);
@@ -117,6 +125,28 @@ function multiplyTile<E, T>(
   storeRow(vectors, Ca, a0, a1, a2, a3);
 }
 
+/** `multiplyRows` for a multiple of 64 bytes. */
+// @ts-ignore: decorator
+@inline
+export function multiplyWideRows<E, T>(
+  form: i32, add: i32, rows: i32, bytes: usize, a: usize, b: usize, c: usize, d: usize, first: usize, along: usize,
+  end: usize, B: usize, bBytes: usize, panelBytes: usize, cBytes: usize, C: usize,
+): void {
+  const second = rows > 1 ? cBytes : 0, third = rows > 2 ? second + cBytes : second, fourth = rows > 3 ? third + cBytes : third;
+  for (const last = C + bytes; C < last; C += 64, B += panelBytes << 1) {
+    multiplyTile<E, T>(4, form, add, a, b, c, d, first, along, end, B, bBytes, panelBytes, C, C + second, C + third, C + fourth);
+  }
+}
+
+/** The index of a wide tile in the table, whose first slot is empty. */
+// @ts-ignore: decorator
+@inline
+function findWideSlot<E, T>(form: i32): u32 {
+  if (sizeof<T>() == 4) return 1 + form;
+  if (sizeof<T>() == 8) return sizeof<E>() == 4 ? 5 : form == SEPARATE ? 6 : 7;
+  return sizeof<T>() == 1 ? 10 : form == SEPARATE ? 8 : 9;
+}
+
 /**
  * Computes `bytes` bytes, a multiple of 16, of the first min(4, rows) rows of C. Four rows of A are read in any case.
  * The cursor runs from `first` to `end`. The rows of B are `bBytes` apart, and its groups of 32 bytes `panelBytes`: 32
@@ -130,8 +160,10 @@ export function multiplyRows<E, T>(
 ): void {
   const second = rows > 1 ? cBytes : 0, third = rows > 2 ? second + cBytes : second, fourth = rows > 3 ? third + cBytes : third;
   let to = C, panel = B;
-  for (const last = C + (tileRowBytes() == 64 ? bytes & ~63 : 0); to < last; to += 64, panel += panelBytes << 1) {
-    multiplyTile<E, T>(4, form, add, a, b, c, d, first, along, end, panel, bBytes, panelBytes, to, to + second, to + third, to + fourth);
+  if ((sizeof<T>() > 1 || isSigned<T>()) && bytes >= 64 && tileRowBytes() == 64) {
+    call_indirect<void>(findWideSlot<E, T>(form), add, rows, bytes & ~63, a, b, c, d, first, along, end, B, bBytes, panelBytes, cBytes, C);
+    to += bytes & ~63;
+    panel += (bytes >> 6) * (panelBytes << 1);
   }
   for (const last = C + (bytes & ~31); to < last; to += 32, panel += panelBytes) {
     multiplyTile<E, T>(2, form, add, a, b, c, d, first, along, end, panel, bBytes, 0, to, to + second, to + third, to + fourth);

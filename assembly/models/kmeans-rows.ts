@@ -1,4 +1,4 @@
-// Loops of kmeans-dense.ts over all rows of a call: exact distances, four rows at a time, and the sums of the clusters.
+// The loops of kmeans-dense.ts over f32 values: exact distances, and the sums of the clusters.
 // The distances are bit-identical with paddedDistance. The loops are exported so that they stay separate functions: V8
 // allocates registers better in small ones.
 import { loadValue, loadValues4, STORAGE_F32, STORAGE_U8 } from '../data';
@@ -97,22 +97,11 @@ function measureRows4(rowBytes: usize, s: usize, c: usize, p: usize, q: usize, r
   return sums4(f32x4.add(p0, p1), f32x4.add(q0, q1), f32x4.add(r0, r1), f32x4.add(t0, t1));
 }
 
-/** Writes each row's squared distance from its centre `nearest` to `near`. scratch: a padded row. */
-export function kmeans_measure(
-  storage: i32, count: i32, directory: usize, d: i32, scale: f32, s: usize, centres: usize, nearest: usize, near: usize,
-  scratch: usize,
-): void {
-  const rowBytes = <usize>d << 2, stride = quantizedBytes(d) << 1, end = <usize>count << 2;
-  if (storage == STORAGE_F32 && scale == 1) {
-    for (let at: usize = 0; at < end; at += 4, directory += 16) {
-      store<f32>(near + at, hsum(sumLanes(rowBytes, s, load<usize>(directory), centres + load<usize>(nearest + at) * stride)));
-    }
-    return;
-  }
-  for (let at: usize = 0; at < end; at += 4, directory += 16) {
-    padRow(storage, d, scale, load<usize>(directory), scratch);
-    store<f32>(near + at, paddedDistance(stride >> 1, s, scratch, centres + load<usize>(nearest + at) * stride));
-  }
+/** ‖s (x − c)‖² of a row as it is stored. scratch: a padded row. */
+export function measureRow(storage: i32, d: i32, scale: f32, s: usize, x: usize, c: usize, scratch: usize): f32 {
+  if (storage == STORAGE_F32 && scale == 1) return hsum(sumLanes(<usize>d << 2, s, x, c));
+  padRow(storage, d, scale, x, scratch);
+  return paddedDistance(quantizedBytes(d), s, scratch, c);
 }
 
 // @ts-ignore: decorator
@@ -131,12 +120,12 @@ function scatter4(values: v128, base: usize, a: usize, b: usize, c: usize, d: us
 }
 
 /**
- * Compares the rows in [list, end), given as 4 · index, with all K centres, which s follows. `lower` gets the distance
- * to the second nearest, times `discount`. scratch: four padded rows.
+ * Compares the rows in [list, end), given as 4 · index, with all K centres, which s follows. `lead` gets the squared
+ * distance to the second nearest, minus `near`. scratch: four padded rows.
  */
 export function kmeans_compare(
   storage: i32, list: usize, end: usize, directory: usize, d: i32, scale: f32, K: i32, centres: usize, first: i32,
-  discount: f32, near: usize, lower: usize, nearest: usize, scratch: usize,
+  near: usize, lead: usize, nearest: usize, scratch: usize,
 ): void {
   const stride = quantizedBytes(d) << 1, s = centres + <usize>K * stride, last = end - 4;
   for (; list < end; list += 16) {
@@ -159,7 +148,7 @@ export function kmeans_compare(
     }
     scatter4(least, near, a, b, c, e);
     scatter4(best, nearest, a, b, c, e);
-    scatter4(f32x4.mul(f32x4.sqrt(second), f32x4.splat(discount)), lower, a, b, c, e);
+    scatter4(f32x4.sub(second, least), lead, a, b, c, e);
   }
 }
 
@@ -170,26 +159,21 @@ function addValues4(weights: v128, values: v128, sums: usize): void {
   v128.store(sums, madd64(weights, high64(values), v128.load(sums, 16)), 16);
 }
 
-/** Adds each row times its weight, and then the weight, to the d + 1 sums (f64) of its centre. */
-export function kmeans_sum_dense(
-  storage: i32, count: i32, directory: usize, d: i32, scale: f32, weights: usize, nearest: usize, sums: usize,
-): void {
-  const scales = f32x4.splat(scale), body = <usize>(d & -4);
+/** Adds row x times its weight, and then the weight, to the d + 1 sums (f64) of a cluster. */
+export function addToCluster(storage: i32, d: i32, scale: f32, x: usize, weight: f64, cluster: usize, sums: usize): void {
+  const scales = f32x4.splat(scale), pair = f64x2.splat(weight), body = <usize>(d & -4);
   // Number of columns that need no multiplication.
-  const plain: usize = storage == STORAGE_F32 && scale == 1 && !weights ? body & -8 : 0;
-  for (let at: usize = 0; at < <usize>count << 2; at += 4, directory += 16) {
-    const x = load<usize>(directory), weight: f64 = weights ? load<f64>(weights + (at << 1)) : 1, pair = f64x2.splat(weight);
-    let to = sums + (load<usize>(nearest + at) * <usize>(d + 1) << 3), j: usize = 0;
-    for (; j < plain; j += 8, to += 64) {
-      const from = x + (j << 2);
-      v128.store(to, f64x2.add(low64(v128.load64_zero(from)), v128.load(to)));
-      v128.store(to, f64x2.add(low64(v128.load64_zero(from, 8)), v128.load(to, 16)), 16);
-      v128.store(to, f64x2.add(low64(v128.load64_zero(from, 16)), v128.load(to, 32)), 32);
-      v128.store(to, f64x2.add(low64(v128.load64_zero(from, 24)), v128.load(to, 48)), 48);
-    }
-    if (storage == STORAGE_U8) for (; j < body; j += 4, to += 32) addValues4(pair, f32x4.mul(scales, loadValues4(STORAGE_U8, x, j)), to);
-    else for (; j < body; j += 4, to += 32) addValues4(pair, f32x4.mul(scales, loadValues4(STORAGE_F32, x, j)), to);
-    for (; j < <usize>d; j++, to += 8) store<f64>(to, load<f64>(to) + weight * <f64>(scale * loadValue(storage, x, j)));
-    store<f64>(to, load<f64>(to) + weight);
+  const plain: usize = storage == STORAGE_F32 && scale == 1 && weight == 1 ? body & -8 : 0;
+  let to = sums + (cluster * <usize>(d + 1) << 3), j: usize = 0;
+  for (; j < plain; j += 8, to += 64) {
+    const from = x + (j << 2);
+    v128.store(to, f64x2.add(low64(v128.load64_zero(from)), v128.load(to)));
+    v128.store(to, f64x2.add(low64(v128.load64_zero(from, 8)), v128.load(to, 16)), 16);
+    v128.store(to, f64x2.add(low64(v128.load64_zero(from, 16)), v128.load(to, 32)), 32);
+    v128.store(to, f64x2.add(low64(v128.load64_zero(from, 24)), v128.load(to, 48)), 48);
   }
+  if (storage == STORAGE_U8) for (; j < body; j += 4, to += 32) addValues4(pair, f32x4.mul(scales, loadValues4(STORAGE_U8, x, j)), to);
+  else for (; j < body; j += 4, to += 32) addValues4(pair, f32x4.mul(scales, loadValues4(STORAGE_F32, x, j)), to);
+  for (; j < <usize>d; j++, to += 8) store<f64>(to, load<f64>(to) + weight * <f64>(scale * loadValue(storage, x, j)));
+  store<f64>(to, load<f64>(to) + weight);
 }

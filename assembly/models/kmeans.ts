@@ -209,23 +209,24 @@ export function kmeans_move_sums(count: i32, directory: usize, d: i32, k: i32, n
 }
 
 /**
- * next ← the mean of each centre's rows, from the sums of kmeans_assign; a centre without rows stays. The largest
- * distance that a centre moves is appended to `next`. Returns the inertia of the old centres.
+ * next ← the mean of each centre's rows, from the sums of kmeans_assign, plus `overshoot` times the way to it; a centre
+ * without rows stays. The largest distance that a centre moves is appended to `next`. Returns what the inertia falls by
+ * if all rows keep their centres.
  */
-export function kmeans_step(K: i32, d: i32, s: usize, centres: usize, sums: usize, next: usize): f64 {
-  const inertia = load<f64>(sums);
-  let maxSquare: f64 = 0;
+export function kmeans_step(K: i32, d: i32, overshoot: f64, s: usize, centres: usize, sums: usize, next: usize): f64 {
+  let maxSquare: f64 = 0, gain: f64 = 0;
   for (let k = 0; k < K; k++, sums += 8) {
     const rows = load<f64>(sums + (<usize>(d + 1) << 3));
     let square: f64 = 0;
     for (let j: usize = 0; j < <usize>d << 2; j += 4, centres += 4, next += 4) {
       const scale = <f64>load<f32>(s + j), c = <f64>load<f32>(centres);
-      const sum = load<f64>(sums += 8), to = <f32>(rows > 0 ? sum / rows : c);
+      const sum = load<f64>(sums += 8), mean = rows > 0 ? sum / rows : c, to = <f32>(mean + overshoot * (mean - c));
+      gain += rows * scale * scale * (<f64>to - c) * (2 * mean - c - <f64>to);
       square += scale * scale * (<f64>to - c) * (<f64>to - c);
       store<f32>(next, to);
     }
     maxSquare = max(maxSquare, square);
   }
   store<f32>(next, <f32>sqrt(maxSquare));
-  return inertia;
+  return gain;
 }

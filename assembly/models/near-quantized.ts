@@ -1,10 +1,12 @@
-// Nearest neighbours by quantized products (../linalg/quantized.ts). The squared distance of a row x from a point y is
+// Nearest neighbours by quantized products (../linalg/quantized.ts, bytes.ts). The squared distance of a row x from a point y is
 //
 //   ‖x‖² + ‖y‖² − 2 step_x step_y X·Y ± (margin_x + margin_y)
 //
 // The distance that is computed in f32 differs from that by a share of its own size. These bounds select candidates
 // (near-candidates.ts), whose distances are then computed, so the search is exact.
-// The margins grow with the norms, so rows and points are first centred on a typical point.
+// The margins grow with the norms, so rows and points are first centred on a typical point. Bytes are the faster
+// products, but have wider margins: they give way to 16 bits once their further candidates cost more than they save.
+import { ByteTerms, BYTE_TERMS_BYTES, hasByteProducts, multiplyBytePanels, PANEL_OFFSET, quantizeToBytes } from '../linalg/bytes';
 import {
   clearPadding, multiplyPanels, paddedNorm, quantizationError, quantizationStep, quantize, quantizedBytes,
   storeInPanels, sumError, padToPanels,
@@ -75,29 +77,103 @@ export function measureCandidates(d: i32, x: usize, points: usize, row: Candidat
   markMeasured(row);
 }
 
+/** Points that are quantized at a time, and the bytes of the rows' panels that they then meet in the first-level cache. */
+const BLOCK_POINTS: i32 = 64;
+const SPAN_BYTES: usize = 24576;
+/** The usual error of a row's bytes, as a share of its norm; a point has one more bit. Any positive number gives a valid bound. */
+const BYTE_ERROR: f32 = 0.0125;
+/** The terms of four points: their steps, margins, norms minus the margins, and the excess of their products. */
+const TERMS_BYTES: usize = 64;
+
+/** A search among some points. The rows' arrays are `width` bytes long. */
+@unmanaged
+class Scan {
+  d: i32;
+  k: i32;
+  /** Number of rows that need more points, and their indices. */
+  count: i32;
+  open: usize;
+  rows: usize;
+  points: usize;
+  own: usize;
+  candidates: usize;
+  usesBytes: i32;
+  /** Bytes of a quantized vector that the products read. */
+  usedBytes: usize;
+  width: usize;
+  /** The centre, a centred vector, and the terms of its bytes. */
+  centre: usize;
+  /** The rows' steps, margins, norms minus the margins, and limits. */
+  steps: usize;
+  products: usize;
+  hits: usize;
+  panels: usize;
+  /** A block of quantized points, and their terms. */
+  vectors: usize;
+  terms: usize;
+}
+const SCAN_BYTES: usize = 80;
+
 /** Quantizes x − centre. Writes its step, its margin and its norm minus the margin to `terms`, `stride` bytes apart. */
-function quantizeCentred(d: i32, x: usize, centre: usize, to: usize, terms: usize, stride: usize): void {
-  const bytes = quantizedBytes(d), centred = centre + 2 * bytes;
-  const norm = subtractCentre(d, x, centre, centred), step = quantizationStep(norm);
-  // 2 step_x step_y ≤ step_x² + step_y², which splits the error of a product between its factors. The first term covers the
-  // rounding of the norm, which has eight sums, of the centring, and of the bounds.
-  const margin: f32 = sumError((bytes >> 4) + 32) * norm + quantizationError(bytes) * step * step;
-  quantize(bytes, step, centred, to);
-  store<f32>(terms, step);
+function quantizeCentred(scan: Scan, isRow: bool, x: usize, to: usize, terms: usize, stride: usize): void {
+  const bytes = quantizedBytes(scan.d), centred = scan.centre + 2 * bytes, own = changetype<ByteTerms>(centred + 2 * bytes);
+  const norm = subtractCentre(scan.d, x, scan.centre, centred);
+  // 2 a b ≤ a² / t + t b² for any t > 0, which splits the error of a product between its factors.
+  let error = quantizationError(bytes);
+  if (scan.usesBytes) {
+    quantizeToBytes(bytes, isRow ? PANEL_OFFSET : 0, centred, to, own);
+    const ownShare = isRow ? BYTE_ERROR : BYTE_ERROR / 2, otherShare = isRow ? BYTE_ERROR / 2 : BYTE_ERROR;
+    error = own.error * own.error / ownShare + own.length * own.length * otherShare;
+  } else quantize(bytes, (own.step = quantizationStep(norm)), centred, to);
+  // The first term covers the rounding of the norm, which has eight sums, of the centring, and of the bounds.
+  const margin: f32 = sumError((bytes >> 4) + 32) * norm + error * own.step * own.step;
+  store<f32>(terms, own.step);
   store<f32>(terms + stride, margin);
   store<f32>(terms + 2 * stride, norm - margin);
+  if (!isRow) store<i32>(terms + 3 * stride, scan.usesBytes ? own.excess : 0);
 }
 
-/** For four rows, whether a point is beyond their limits. */
+/** An exact distance is a sum of d positive terms, so it is off by at most this share. */
 // @ts-ignore: decorator
 @inline
-function areFar(products: usize, steps: v128, factor: v128, norm: v128, limits: v128): v128 {
-  return f32x4.gt(f32x4.sub(norm, f32x4.mul(f32x4.mul(f32x4.convert_i32x4_s(v128.load(products)), steps), factor)), limits);
+function distanceError(d: i32): f32 {
+  return sumError(quantizedBytes(d)) / 2;
+}
+
+// @ts-ignore: decorator
+@inline
+function writeLimit(scan: Scan, row: Candidates, at: usize): void {
+  const norm = scan.steps + 2 * scan.width + at;
+  store<f32>(norm + scan.width, row.limit / (1 - distanceError(scan.d)) - load<f32>(norm));
+}
+
+/** Quantizes the rows as panels. */
+function quantizeRows(scan: Scan, usesBytes: bool): void {
+  const d = scan.d, width = scan.width;
+  scan.usesBytes = <i32>usesBytes;
+  scan.usedBytes = usesBytes ? <usize>(d + 3 & -4) : <usize>(d + 1 & -2) << 1;
+  for (let i = 0, at: usize = 0; at < width; i++, at += 4) {
+    store<f32>(scan.steps + at, 0);
+    store<f32>(scan.steps + 3 * width + at, -Infinity);
+    if (i >= scan.count) continue;
+    const index = load<usize>(scan.open + at);
+    quantizeCentred(scan, true, scan.rows + index * (<usize>d << 2), scan.vectors, scan.steps + at, width);
+    storeInPanels(scan.usedBytes, scan.vectors, i, scan.panels);
+    writeLimit(scan, locateCandidates(scan.candidates, scan.k, index), at);
+  }
+}
+
+/** For four rows, whether point p of the terms is beyond their limits. */
+// @ts-ignore: decorator
+@inline
+function areFar(products: usize, steps: v128, factor: v128, norm: v128, excess: usize, limits: v128): v128 {
+  const product = f32x4.convert_i32x4_s(i32x4.sub(v128.load(products), v128.load32_splat(excess)));
+  return f32x4.gt(f32x4.sub(norm, f32x4.mul(f32x4.mul(product, steps), factor)), limits);
 }
 
 /**
- * Compares four points with all rows. For each four rows that one may be near to, writes their byte offset and a mask
- * with bit 4 · point + row. Returns the end of these `hits`.
+ * Compares four points with a span of rows. For each four rows that one may be near to, writes their byte offset and a
+ * mask with bit 4 · point + row. Returns the end of these `hits`.
  */
 function listHits(width: usize, terms: usize, products: usize, steps: usize, limits: usize, hits: usize): usize {
   const f0 = f32x4.splat(2 * load<f32>(terms)), f1 = f32x4.splat(2 * load<f32>(terms, 4));
@@ -107,8 +183,8 @@ function listHits(width: usize, terms: usize, products: usize, steps: usize, lim
   for (let at: usize = 0; at < width; at += 16) {
     const step = v128.load(steps + at), limit = v128.load(limits + at), low = products + at, high = low + 2 * width;
     const far = i8x16.bitmask(i8x16.narrow_i16x8_s(
-      i16x8.narrow_i32x4_s(areFar(low, step, f0, n0, limit), areFar(low + width, step, f1, n1, limit)),
-      i16x8.narrow_i32x4_s(areFar(high, step, f2, n2, limit), areFar(high + width, step, f3, n3, limit)),
+      i16x8.narrow_i32x4_s(areFar(low, step, f0, n0, terms + 48, limit), areFar(low + width, step, f1, n1, terms + 52, limit)),
+      i16x8.narrow_i32x4_s(areFar(high, step, f2, n2, terms + 56, limit), areFar(high + width, step, f3, n3, terms + 60, limit)),
     ));
     if (far == 0xffff) continue;
     store<usize>(hits, at);
@@ -116,6 +192,51 @@ function listHits(width: usize, terms: usize, products: usize, steps: usize, lim
     hits += 8;
   }
   return hits;
+}
+
+/**
+ * Adds those of the points [first, last), at most four, that the rows of a span may be near to. `from`, `span`: where
+ * it lies in the rows' arrays. Returns the number of candidates that only their margins have let in.
+ */
+function addHits(scan: Scan, from: usize, span: usize, first: i32, last: i32, terms: usize): i32 {
+  const d = scan.d, k = scan.k, width = scan.width, steps = scan.steps + from, error = distanceError(d);
+  let doubtful = 0;
+  for (let hit = scan.hits, end = listHits(span, terms, scan.products, steps, steps + 3 * width, hit); hit < end; hit += 8) {
+    for (let mask = load<u32>(hit, 4); mask; mask &= mask - 1) {
+      const p = <usize>ctz(mask) >> 2, at = load<usize>(hit) + (<usize>(ctz(mask) & 3) << 2);
+      const i = load<usize>(scan.open + from + at), point = first + <i32>p, term = terms + (p << 2);
+      if (from + at >= <usize>scan.count << 2 || point >= last || (scan.own && load<i32>(scan.own + (i << 2)) == point)) continue;
+      const row = locateCandidates(scan.candidates, k, i);
+      if (isRuledOut(row.list, k, point)) continue;
+      const product = <f32>(load<i32>(scan.products + p * span + at) - load<i32>(term, 48)) * load<f32>(steps + at) * (2 * load<f32>(term));
+      const lower = load<f32>(term, 32) - product + load<f32>(steps + 2 * width + at);
+      const margin = load<f32>(term, 16) + load<f32>(steps + width + at), rounding = error * (abs(lower) + 2 * margin);
+      doubtful += <i32>!(lower + 2 * margin < row.limit);
+      if (addCandidate(row, point, lower - rounding, 2 * (margin + rounding))) measureCandidates(d, scan.rows + i * (<usize>d << 2), scan.points, row);
+      writeLimit(scan, row, from + at);
+    }
+  }
+  return doubtful;
+}
+
+/** Compares a block of points with all rows. Returns the number of doubtful candidates. */
+function scanBlock(scan: Scan, first: i32, last: i32): i32 {
+  const bytes = quantizedBytes(scan.d), used = scan.usedBytes, size = <usize>(last - first + 3 & -4);
+  for (let p: usize = 0; p < size; p++) {
+    const x = scan.points + <usize>min(first + <i32>p, last - 1) * (<usize>scan.d << 2);
+    quantizeCentred(scan, false, x, scan.vectors + p * bytes, scan.terms + (p >> 2) * TERMS_BYTES + ((p & 3) << 2), 16);
+  }
+  let doubtful = 0;
+  for (let from: usize = 0, most = max<usize>(SPAN_BYTES / used & -16, 16) << 2; from < scan.width; from += most) {
+    const span = min(most, scan.width - from), panels = scan.panels + (from >> 2) * used;
+    for (let p: usize = 0; p < size; p += 4) {
+      const a = scan.vectors + p * bytes, b = a + bytes, c = b + bytes;
+      if (scan.usesBytes) multiplyBytePanels(used, a, b, c, c + bytes, <i32>(span >> 5), panels, used << 3, span, scan.products);
+      else multiplyPanels(used, a, b, c, c + bytes, <i32>(span >> 5), panels, used << 3, span, scan.products);
+      doubtful += addHits(scan, from, span, first + <i32>p, last, scan.terms + (p >> 2) * TERMS_BYTES);
+    }
+  }
+  return doubtful;
 }
 
 /** Writes the indices of the rows that need more points, and returns their number. */
@@ -130,58 +251,48 @@ function listOpenRows(count: i32, d: i32, rows: usize, points: usize, k: i32, ca
   return open;
 }
 
+/** The scan, the centre with a centred vector, a block of points with their terms, and the rows' arrays and panels. */
 @binding
 export function quantizedWorkBytes(count: i32, d: i32): usize {
-  const bytes = quantizedBytes(d);
-  return 8 * bytes + 48 + <usize>padToPanels(count) * (40 + bytes);
+  const bytes = quantizedBytes(d), block = <usize>BLOCK_POINTS * (bytes + (TERMS_BYTES >> 2));
+  return SCAN_BYTES + 4 * bytes + BYTE_TERMS_BYTES + block + <usize>padToPanels(count) * (40 + bytes);
 }
 
-/**
- * Adds points to the rows' candidates. The rows are quantized once, as panels; the points four at a time. `work` holds
- * the indices of the open rows, the centre, a centred vector, 4 quantized points and their terms; then the rows' terms,
- * limits, hits and products; and the panels.
- */
+/** The time to measure a candidate, in units of what bytes save on one product. */
+// @ts-ignore: decorator
+@inline
+function countMeasureCost(d: i32): f32 {
+  return 64 + <f32>4096 / <f32>d;
+}
+
+/** Adds points to the rows' candidates. work: `quantizedWorkBytes`. */
 export function findByQuantizedProducts(
   count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, candidates: usize, work: usize,
 ): void {
-  const open = work, centre = open + (<usize>padToPanels(count) << 2);
-  count = listOpenRows(count, d, rows, points, k, candidates, open);
-  if (first >= last || count == 0) return;
-  const bytes = quantizedBytes(d), usedBytes = <usize>(d + 1 & -2) << 1, rowBytes = <usize>d << 2, width = <usize>(count + 7 & -8) << 2;
-  const vectors = centre + 4 * bytes, terms = vectors + 4 * bytes;
-  const steps = terms + 48, margins = steps + width, norms = margins + width, limits = norms + width, hits = limits + width;
-  const products = hits + width, panels = products + 4 * width;
-  // An exact distance is a sum of d positive terms, so it is off by at most this share.
-  const error: f32 = sumError(bytes) / 2, stretch: f32 = 1 / (1 - error);
-  writeCentre(d, last - first, points + <usize>first * rowBytes, centre);
-  for (let i: usize = 0, at: usize = 0; at < width; i++, at += 4) {
-    store<f32>(steps + at, 0);
-    store<f32>(limits + at, -Infinity);
-    if (i >= <usize>count) continue;
-    const index = load<usize>(open + at);
-    quantizeCentred(d, rows + index * rowBytes, centre, vectors, steps + at, width);
-    storeInPanels(usedBytes, vectors, <i32>i, panels);
-    store<f32>(limits + at, locateCandidates(candidates, k, index).limit * stretch - load<f32>(norms + at));
-  }
-  for (; first < last; first += 4) {
-    for (let p: usize = 0; p < 4; p++) {
-      quantizeCentred(d, points + <usize>min(first + <i32>p, last - 1) * rowBytes, centre, vectors + p * bytes, terms + (p << 2), 16);
-    }
-    const second = vectors + bytes, third = second + bytes;
-    multiplyPanels(usedBytes, vectors, second, third, third + bytes, count + 7 >> 3, panels, usedBytes << 3, width, products);
-    for (let hit = hits, end = listHits(width, terms, products, steps, limits, hits); hit < end; hit += 8) {
-      for (let mask = load<u32>(hit, 4); mask; mask &= mask - 1) {
-        const p = <usize>ctz(mask) >> 2, at = load<usize>(hit) + (<usize>(ctz(mask) & 3) << 2);
-        const i = load<usize>(open + at), point = first + <i32>p, term = terms + (p << 2);
-        if (at >= <usize>count << 2 || point >= last || (own && load<i32>(own + (i << 2)) == point)) continue;
-        const row = locateCandidates(candidates, k, i);
-        if (isRuledOut(row.list, k, point)) continue;
-        const product = <f32>load<i32>(products + p * width + at) * load<f32>(steps + at) * (2 * load<f32>(term));
-        const lower = load<f32>(term, 32) - product + load<f32>(norms + at);
-        const margin = load<f32>(term, 16) + load<f32>(margins + at), rounding = error * (abs(lower) + 2 * margin);
-        if (addCandidate(row, point, lower - rounding, 2 * (margin + rounding))) measureCandidates(d, rows + i * rowBytes, points, row);
-        store<f32>(limits + at, row.limit * stretch - load<f32>(norms + at));
-      }
-    }
+  const scan = changetype<Scan>(work), bytes = quantizedBytes(d), width = <usize>padToPanels(count) << 2;
+  scan.d = d;
+  scan.k = k;
+  scan.rows = rows;
+  scan.points = points;
+  scan.own = own;
+  scan.candidates = candidates;
+  scan.centre = work + SCAN_BYTES;
+  scan.vectors = scan.centre + 4 * bytes + BYTE_TERMS_BYTES;
+  scan.terms = scan.vectors + <usize>BLOCK_POINTS * bytes;
+  scan.open = scan.terms + <usize>(BLOCK_POINTS >> 2) * TERMS_BYTES;
+  scan.steps = scan.open + width;
+  scan.hits = scan.steps + 4 * width;
+  scan.products = scan.hits + width;
+  scan.panels = scan.products + 4 * width;
+  scan.count = listOpenRows(count, d, rows, points, k, candidates, scan.open);
+  scan.width = <usize>padToPanels(scan.count) << 2;
+  if (first >= last || scan.count == 0) return;
+  writeCentre(d, last - first, points + <usize>first * (<usize>d << 2), scan.centre);
+  // The first points meet wide limits, so many of them would be doubtful.
+  quantizeRows(scan, first > 0 && scan.count >= BLOCK_POINTS && hasByteProducts(d));
+  for (let saving: f32 = 0; first < last; first += BLOCK_POINTS) {
+    const doubtful = scanBlock(scan, first, min(last, first + BLOCK_POINTS));
+    saving += <f32>(BLOCK_POINTS * scan.count) - <f32>doubtful * countMeasureCost(d);
+    if (scan.usesBytes && saving < 0) quantizeRows(scan, false);
   }
 }

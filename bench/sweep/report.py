@@ -8,7 +8,7 @@ HEADER = '\n'.join([
     '| job | Perpetuum, s | peer, s | ratio | added MB, Perpetuum / peer | loss, Perpetuum / peer | passes |',
     '| --- ' * 7 + '|',
 ])
-SIDES = {'ours': '', 'wide': 'wide tiles ', 'baseline': 'baseline '}
+SIDES = {'ours': '', 'baseline': 'baseline '}
 
 
 def line_of(record):

@@ -8,11 +8,11 @@ export function listSteps(seed, smoke) {
     options: ['--list', list, ...draw(count), ...more],
   });
   return [
-    { ...sweep('first', 66, '--wide'), minutes: 11 },
+    { ...sweep('first', 66), minutes: 8 },
     { ...sweep('third', 42), minutes: 4 },
     { ...sweep('second', 16), minutes: 3 },
     { ...sweep('small', 33), minutes: 4 },
-    { name: 'blas', benchmark: 'blas', options: [], hasWideTiles: true, minutes: 0.5 },
+    { name: 'blas', benchmark: 'blas', options: [], minutes: 0.5 },
     { name: 'quality', benchmark: 'quality', options: draw(120), minutes: 6 },
     // Last, because a time limit then costs only repetitions.
     { name: 'scale-out', benchmark: 'scale-out', options: ['--turns', '3'], minutes: 44 },

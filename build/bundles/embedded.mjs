@@ -7,7 +7,13 @@ import { build } from 'esbuild';
 import { root } from '../setup.mjs';
 import { asCommonJs, embedded } from './node-options.mjs';
 
-const kernels = ['kernels.release', 'kernels.relaxed', 'kernels.debug'];
+const kernels = [
+  'kernels.release',
+  'kernels.relaxed',
+  'kernels.debug',
+  'tiles.release',
+  'tiles.relaxed',
+];
 
 /** Higher qualities take many times longer. */
 const params = { [constants.BROTLI_PARAM_QUALITY]: 5 };

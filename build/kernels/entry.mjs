@@ -6,7 +6,7 @@ import { root } from '../setup.mjs';
 import { parseFunctions } from './signatures.mjs';
 
 /** Folders that are modules of their own. */
-const otherModules = /^assembly\/(bench|distances|pages|profile)\//;
+const otherModules = /^assembly\/(bench|distances|pages|profile|tiles)\//;
 
 /** Kernels have names in snake case, and the functions that they share have names in camel case. */
 const isKernel = (name) => name.includes('_') || ['cholesky', 'gemm'].includes(name);

@@ -25,8 +25,13 @@ function defineModule(name, source, flags) {
   return { name, source, flags, key };
 }
 
-const defineVariants = (name, source, names) =>
-  names.map((variant) => defineModule(`${name}.${variant}`, source, variants[variant]));
+const defineVariants = (name, source, names, flags = []) =>
+  names.map((variant) =>
+    defineModule(`${name}.${variant}`, source, [...variants[variant], ...flags]),
+  );
+
+/** The host adds the wide tiles to the table of the main module. */
+const mainFlags = ['--exportTable'];
 
 /** For a memory that is not shared, and may start with one page. */
 const privateMemoryFlags = variants.release
@@ -35,7 +40,8 @@ const privateMemoryFlags = variants.release
 
 /** The modules for training and prediction, for `perpetuum profile`, for Parquet files, for synchronous calls, and of the examples. */
 const listModules = () => [
-  ...defineVariants('kernels', mainSource, Object.keys(variants)),
+  ...defineVariants('kernels', mainSource, Object.keys(variants), mainFlags),
+  ...defineVariants('tiles', 'assembly/tiles/index.ts', ['release', 'relaxed']),
   ...defineVariants('limits', 'assembly/profile/limits.ts', ['release', 'relaxed']),
   ...defineVariants('pages', 'assembly/pages/index.ts', ['release']),
   defineModule('distances.release', 'assembly/distances/index.ts', privateMemoryFlags),
@@ -93,7 +99,7 @@ export async function buildKernels({ optimize = true } = {}) {
   const modules = listModules().map((module) =>
     optimize || module.source !== mainSource || readCached(module.key) !== undefined
       ? module
-      : defineModule(module.name, mainSource, unoptimized),
+      : defineModule(module.name, mainSource, [...unoptimized, ...mainFlags]),
   );
   await Promise.all(modules.map(writeModule));
 }

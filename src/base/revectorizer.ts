@@ -8,11 +8,11 @@ export const testedNodeVersions: readonly number[] = [24, 26];
 
 export const wideTilesVariable = 'PERPETUUM_WIDE_TILES';
 
-/** `on`: every process that we start gets the flag. `off`: no wide tiles, even in a process that has it. */
+/** `on`: every process that we start gets the flag, for custom kernels. `off`: no wide tiles, even in a process that has it. */
 export const readWideTilesSetting = (): string | undefined =>
   process.env[wideTilesVariable] || undefined;
 
-const getNodeVersion = () => Number.parseInt(process.versions.node);
+export const getNodeVersion = () => Number.parseInt(process.versions.node);
 
 /** Earlier versions accept the flag, but gain nothing from it. */
 const hasRevectorizer = () =>
@@ -28,12 +28,36 @@ export const isRevectorizing = (): boolean =>
 export const canRevectorize = (): boolean =>
   testedNodeVersions.includes(getNodeVersion()) && hasRevectorizer();
 
-/** Applies the user's setting. `gains`: the work is known to gain from wide tiles. */
-export function wantsWideTiles(gains: boolean): boolean {
-  const setting = readWideTilesSetting();
-  return setting === undefined ? gains : setting === 'on';
+/** Flags belong to the whole process, so only its main thread changes them. */
+export const canRevectorizeModule = (): boolean =>
+  canRevectorize() && process.getBuiltinModule('node:worker_threads').isMainThread;
+
+/** The flags that make V8 optimize a whole module at once, and widen it; and their opposites. */
+const compilerFlags = [
+  ['--no-liftoff', '--liftoff'],
+  ['--no-wasm-lazy-compilation', '--wasm-lazy-compilation'],
+  [revectorizerFlag, '--no-experimental-wasm-revectorize'],
+] as const;
+
+/** Compiles one module with the revectorizer, if that is possible, and leaves V8's flags as they were. */
+export function compileRevectorized(bytes: Uint8Array): WebAssembly.Module {
+  if (!canRevectorizeModule()) return new WebAssembly.Module(bytes);
+  const { cachedDataVersionTag, setFlagsFromString } = process.getBuiltinModule('node:v8');
+  // V8 does not tell a flag's value, but the tag has a hash of all flags.
+  const changed = compilerFlags.filter(([flag]) => {
+    const tag = cachedDataVersionTag();
+    setFlagsFromString(flag);
+    return cachedDataVersionTag() !== tag;
+  });
+  try {
+    return new WebAssembly.Module(bytes);
+  } finally {
+    for (const [, opposite] of changed) setFlagsFromString(opposite);
+  }
 }
 
-/** Node's options for a process that we start. */
-export const listRevectorizerFlags = (gains: boolean): readonly string[] =>
-  wantsWideTiles(gains) && canRevectorize() ? [revectorizerFlag] : [];
+/** Node's options for a process that we start. `widensAll`: it widens all modules, such as custom kernels. */
+export const listRevectorizerFlags = (
+  widensAll = readWideTilesSetting() === 'on',
+): readonly string[] =>
+  widensAll && readWideTilesSetting() !== 'off' && canRevectorize() ? [revectorizerFlag] : [];

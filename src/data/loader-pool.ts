@@ -9,11 +9,12 @@ import { limits } from '../base/limits.ts';
 import type { Arena } from '../engine/memory/arena.ts';
 import type { LoaderData } from './parse/thread.ts';
 import type { TaskFailure, LoaderTask, TaskResult } from './tasks.ts';
+import type { KernelModule } from '../engine/memory/kernels.ts';
 
 export type LoaderPoolOptions = {
   /** The arena that the loader threads read into. They use its end as scratch memory until the pool closes. */
   readonly arena: Arena;
-  readonly module: WebAssembly.Module;
+  readonly module: KernelModule;
   /** 1 to limits.loadersMax. */
   readonly threads: number;
   /** Bytes of text per task, which sets the size of the blocks. Tests use tiny values. */

@@ -131,7 +131,7 @@ test('benchmarks page: a speedup compares the runs of one turn, and a failed job
       job: { model: 'pca' },
       ours: {},
       peer: { missed: ratio !== 0.5 },
-      ratios: { ours: ratio, wide: 1 },
+      ratios: { ours: ratio },
     });
     generatePages(folder, {
       'scale-out': [turn(10, 8), turn(20, 10), turn(30, 20)],
@@ -140,7 +140,6 @@ test('benchmarks page: a speedup compares the runs of one turn, and a failed job
     const page = read(folder, 'docs/benchmarks.md');
     assert.match(page, '| `mf` | 20 | – | 1.50 (1.25 to 2.00) |');
     assert.match(page, '| 3 | 2.00 (0.50 to failed) | failed | 1 | 1 |');
-    assert.match(page, 'With the flag, a job takes 1.25 (0.50 to 2.00) times as long');
     // One cross is the legend's. The other is the failed job, which is not a dot at the end of the axis.
     assert.is(read(folder, 'docs/images/benchmarks.svg').match(/#bf3989/g)?.length, 2);
     assert.match(read(folder, 'docs/images/scale-out.svg'), 'median and range');

@@ -19,7 +19,11 @@ import {
   type KernelVariant,
 } from '../../src/engine/memory/kernels.ts';
 import type { Kernels } from '../../src/engine/memory/signatures.ts';
-import { setWideTiles, usesWideTiles } from '../../src/engine/memory/wide-tiles.ts';
+import {
+  setByteProducts,
+  setWideTiles,
+  usesWideTiles,
+} from '../../src/engine/memory/wide-tiles.ts';
 import { all } from './long.ts';
 
 type Values = Float32Array | Int32Array | Float64Array | Uint8Array | Uint16Array;
@@ -47,7 +51,7 @@ export class Lab {
 
   constructor(variant: KernelVariant) {
     this.variant = variant;
-    this.kernels = instantiateKernels(compileKernels(variant), this.#memory);
+    this.kernels = instantiateKernels(compileKernels(variant, true), this.#memory);
     guards.copy(this.#bytes);
   }
 
@@ -117,11 +121,14 @@ export class Lab {
     return copy.buffer;
   }
 
+  useByteProducts = (areFast: boolean) => setByteProducts(this.#memory, areFast);
+
   /** Runs a test on fresh memory, and returns the hash of all results that it has read. */
   run(body: (lab: Lab) => void, isWide = usesWideTiles()): string {
     this.reset();
     this.#results = createHash('sha1');
     setWideTiles(this.#memory, isWide);
+    this.useByteProducts(false);
     body(this);
     return this.#results.copy().digest('hex');
   }

@@ -1,12 +1,13 @@
-// assembly/models/kmeans-dense.ts: the filters change no assignment, and the bounds hold, in double precision.
+// assembly/models/kmeans-dense.ts: the products change no assignment, and updates keep the sums right.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
 import { allClose, close, onEveryTile, same, type Lab } from '../helpers/lab.ts';
 import {
   assignWorkBytes,
-  packedCentreBytes,
+  cachedRowBytes,
 } from '../../src/engine/memory/bindings/models/kmeans-dense.ts';
+import { packedCentreBytes } from '../../src/engine/memory/bindings/models/kmeans-centres.ts';
 
 const count = 150;
 
@@ -14,24 +15,24 @@ type Case = {
   readonly name: string;
   readonly d: number;
   readonly K: number;
-  readonly groups: number;
+  readonly isCached?: boolean;
   readonly isBytes?: boolean;
   /** Distance between the groups of rows; the rows of a group are about 1 apart. */
   readonly apart?: number;
 };
 
 const cases: readonly Case[] = [
-  { name: 'one centre', d: 1, K: 1, groups: 1 },
-  { name: 'groups of one panel', d: 21, K: 45, groups: 6 },
-  { name: 'groups of several spans', d: 3, K: 290, groups: 2 },
-  { name: 'direct distances', d: 13, K: 8, groups: 1 },
-  { name: 'direct distances of bytes', d: 19, K: 5, groups: 1, isBytes: true },
-  { name: 'bytes', d: 37, K: 19, groups: 3, isBytes: true },
-  { name: 'small blocks', d: 260, K: 9, groups: 2 },
-  { name: 'distances below the error of the products', d: 10, K: 30, groups: 4, apart: 3000 },
+  { name: 'one centre', d: 1, K: 1 },
+  { name: 'one span', d: 21, K: 45, isCached: true },
+  { name: 'several spans', d: 3, K: 290 },
+  { name: 'direct distances', d: 13, K: 8 },
+  { name: 'direct distances of bytes', d: 19, K: 5, isBytes: true },
+  { name: 'bytes', d: 37, K: 19, isBytes: true },
+  { name: 'small blocks', d: 260, K: 9, isCached: true },
+  { name: 'distances below the error of the products', d: 10, K: 30, apart: 3000 },
 ];
 
-function open(lab: Lab, { d, K, groups, isBytes = false, apart = 4 }: Case) {
+function open(lab: Lab, { d, K, isCached, isBytes = false, apart = 4 }: Case) {
   lab.reset();
   const prng = createPrng(d + K);
   const scale = isBytes ? 0.25 : 1;
@@ -55,22 +56,40 @@ function open(lab: Lab, { d, K, groups, isBytes = false, apart = 4 }: Case) {
   const mean = new Array<number>(d).fill(2 * apart);
   const norms = lab.input(Float64Array.from(rows, (x) => square(x, mean)));
   const weights = Float64Array.from(rows, () => 1 + prng.below(3));
-  const [near, lower, nearest] = [
+  const [near, lead, nearest] = [
     lab.output(count * 4),
-    lab.output(count * groups * 4),
+    lab.output(count * 4),
     lab.output(count * 4),
   ];
   const [packed, work] = [lab.output(packedCentreBytes(K, d)), lab.output(assignWorkBytes(d))];
-  const assign = (centres: readonly (readonly number[])[], first: number, hasBounds: number) => {
-    const [many, sets] = [centres.length, first < 0 ? groups : 1];
-    const sums = lab.output(new Float64Array(1 + K * (d + 1)));
+  const cache = isCached ? lab.output(new Uint8Array(count * cachedRowBytes(d))) : 0;
+  type Call = { first?: number; sample?: number; decay?: number; allowsBytes?: boolean };
+  const assign = (centres: readonly (readonly number[])[], call: Call = {}) => {
+    const { first = -1, sample = 1, decay, allowsBytes = false } = call;
+    const sums = lab.output(new Float64Array(2 + K * (d + 1)));
     const from = lab.input(Float32Array.from(centres.flat()));
-    lab.kernels.kmeans_pack(many, d, sets, hasBounds, s, m, from, packed, work);
+    lab.useByteProducts(true);
+    lab.kernels.kmeans_pack(centres.length, d, Number(allowsBytes), s, m, from, packed, work);
     const data = [isBytes ? 0 : 1, count, directory, d, scale] as const;
-    const input = [many, sets, packed, norms, lab.input(weights), first, hasBounds] as const;
-    lab.kernels.kmeans_assign_dense(...data, ...input, near, lower, nearest, sums, work);
+    const input = [...data, centres.length, packed, norms, cache, lab.input(weights)] as const;
+    const output = [near, lead, nearest, sums, work] as const;
+    if (decay === undefined) lab.kernels.kmeans_assign_dense(...input, 0, sample, first, ...output);
+    else lab.kernels.kmeans_reassign_dense(...input, decay, ...output);
     lab.check('assign');
-    return lab.f64(sums, 1 + K * (d + 1));
+    return lab.f64(sums, 2 + K * (d + 1));
+  };
+  /** The sums of the clusters, over the rows that have a finite lead. */
+  const sumClusters = () => {
+    const [own, leads, sums] = [
+      lab.i32(nearest, count),
+      lab.f32(lead, count),
+      new Float64Array(K * (d + 1)),
+    ];
+    rows.forEach((x, i) => {
+      if (leads[i]! < Infinity)
+        [...x, 1].forEach((value, j) => (sums[own[i]! * (d + 1) + j]! += weights[i]! * value));
+    });
+    return sums;
   };
   /** Checks the last assignment, and returns the squared distances of each row to all centres. */
   const check = (centres: readonly (readonly number[])[], label: string) => {
@@ -90,59 +109,77 @@ function open(lab: Lab, { d, K, groups, isBytes = false, apart = 4 }: Case) {
     return all;
   };
   const centres = Array.from({ length: K }, () => rows[prng.below(count)]!);
-  // A squared bound is off by at most four times the error of a product.
-  const slack = (4 * Math.sqrt(d + 8) * Math.max(...rows.map((x) => square(x, mean)))) / 25_000;
-  return { slack, prng, rows, weights, centres, near, lower, nearest, assign, check };
+  const move = (from: typeof centres, reach: number) =>
+    from.map((c) => c.map((x) => x + reach * (prng.below(3) - 1)));
+  return { rows, weights, centres, near, lead, nearest, square, move, assign, check, sumClusters };
 }
 
-onEveryTile(
-  'dense kmeans: assigns rows to the nearest center as centers move, first on ties',
-  (lab) => {
-    for (const each of cases) {
-      const { name, d, K, groups } = each;
-      const { prng, rows, weights, lower, nearest, assign, check, ...start } = open(lab, each);
-      const groupSize = 8 * Math.ceil(Math.ceil(K / 8) / groups);
-      let { centres } = start;
-      for (const [pass, reach] of [0, 1, 1 / 8, 0, 4].entries()) {
-        centres = centres.map((c) => c.map((x) => x + reach * (prng.below(3) - 1)));
-        const sums = assign(centres, -1, Number(pass > 0));
-        const all = check(centres, `${name}, pass ${pass}`);
-        const own = lab.i32(nearest, count);
-        lab.f32(lower, count * groups).forEach((bound, cell) => {
-          const [i, group] = [Math.floor(cell / groups), cell % groups];
-          const others = all[i]!.filter(
-            (_, k) => Math.floor(k / groupSize) === group && k !== own[i],
-          );
-          const distance = Math.sqrt(Math.min(...others));
-          assert.ok(bound <= distance, `${name}: bound ${bound}, distance ${distance}`);
-          const isUseful =
-            pass > 0 || others.length === 0 || bound ** 2 >= distance ** 2 - start.slack;
-          assert.ok(isUseful, `${name}: bound ${bound} is far below ${distance}`);
-        });
-        const wanted = new Float64Array(K * (d + 1));
-        rows.forEach((x, i) =>
-          [...x, 1].forEach((value, j) => (wanted[own[i]! * (d + 1) + j]! += weights[i]! * value)),
-        );
-        same(sums.subarray(1), wanted, `${name}: sums`);
-      }
+onEveryTile('dense kmeans: assigns rows to the nearest center, first on ties', (lab) => {
+  for (const each of cases) {
+    const { move, assign, check, sumClusters, ...start } = open(lab, each);
+    let { centres } = start;
+    // The cache follows the centres from 16 bits to bytes and back.
+    for (const [pass, reach] of [0, 1, 1 / 8, 0, 4].entries()) {
+      centres = move(centres, reach);
+      const sums = assign(centres, { allowsBytes: pass === 1 || pass === 2 });
+      check(centres, `${each.name}, pass ${pass}`);
+      same(sums.subarray(1, -1), sumClusters(), `${each.name}: sums`);
     }
-  },
-);
+  }
+});
 
-onEveryTile('dense kmeans: a group is not searched while its bound holds', (lab) => {
-  const { centres, lower, nearest, assign } = open(lab, cases[1]!);
-  assign(centres, -1, 0);
-  for (let cell = 0; cell < count * 6; cell++) lab.write(lower + cell * 4, 0x7e000000);
-  for (let i = 0; i < count; i++) lab.write(nearest + i * 4, 7);
-  assign(centres, -1, 1);
+onEveryTile('dense kmeans: an update moves rows only nearer, and sums what changes', (lab) => {
+  for (const [turn, each] of [...cases, ...cases].slice(1).entries()) {
+    const { rows, weights, nearest, square, move, assign, sumClusters, ...start } = open(lab, each);
+    const call = { allowsBytes: turn >= cases.length, sample: turn % 2 === 0 ? 1 : 0.5 };
+    const total = assign(start.centres, call).subarray(1, -1);
+    const weight = total.reduce((sum, x, at) => sum + (at % (each.d + 1) === each.d ? x : 0), 0);
+    close(weight / weights.reduce((sum, w) => sum + w), call.sample, 0.06, 'the share of the rows');
+    const [before, centres] = [lab.i32(nearest, count), move(start.centres, 1)];
+    const sums = assign(centres, { ...call, decay: 2 ** 127 });
+    const [after, leads] = [lab.i32(nearest, count), lab.f32(start.lead, count)];
+    let [change, moved, missed] = [0, 0, 0];
+    rows.forEach((x, i) => {
+      if (leads[i] === Infinity) return assert.is(after[i], before[i]);
+      const distances = centres.map((c) => square(x, c));
+      const gain = distances[before[i]!]! - distances[after[i]!]!;
+      assert.ok(gain >= 0, each.name);
+      [change, moved] = [
+        change - weights[i]! * gain,
+        moved + weights[i]! * Number(after[i] !== before[i]),
+      ];
+      missed += Number(distances[after[i]!]! > 1.05 * Math.min(...distances));
+    });
+    close(sums[0]!, change, 1e-4 * Math.abs(change), `${each.name}: inertia`);
+    assert.is(sums.at(-1), moved);
+    same(
+      total.map((x, at) => x + sums[at + 1]!),
+      sumClusters(),
+      `${each.name}: sums`,
+    );
+    if (each.apart === undefined && !call.allowsBytes) assert.is(missed, 0, each.name);
+  }
+});
+
+onEveryTile('dense kmeans: an update skips a row until its lead is used up', (lab) => {
+  const { centres, lead, nearest, assign, check } = open(lab, cases[1]!);
+  assign(centres);
+  for (let i = 0; i < count; i++) {
+    lab.write(nearest + i * 4, 7);
+    lab.write(lead + i * 4, 0x40400000); // 3.0
+  }
+  assign(centres, { decay: 2 });
   same(lab.i32(nearest, count), new Array<number>(count).fill(7), 'rows keep a wrong centre');
+  assert.ok(assign(centres, { decay: 2 }).at(-1) > count);
+  assign(centres);
+  check(centres, 'a full pass');
 });
 
 onEveryTile('dense kmeans: assignments update incrementally as centers are added', (lab) => {
   for (const each of cases.slice(1)) {
     const { centres, weights, near, assign, check } = open(lab, each);
     for (const [first, last] of [[0, 2] as const, [2, 3] as const, [3, each.K] as const]) {
-      const [total = NaN] = assign(centres.slice(first, last), first, 0);
+      const [total = NaN] = assign(centres.slice(first, last), { first });
       check(centres.slice(0, last), `${each.name}, ${last} centres`);
       const wanted = lab.f32(near, count).reduce((sum, x, i) => sum + weights[i]! * x, 0);
       close(total, wanted, 1e-12 * wanted, 'weighted sum');
@@ -163,25 +200,8 @@ onEveryTile('dense kmeans: ignores memory past the end of a row, at every length
     const centres = lab.input(
       Float32Array.from(vectors.flatMap((vector) => [...vector, ...padding])),
     );
-    const [near, lower, nearest, list] = [
-      lab.output(4),
-      lab.output(4),
-      lab.output(Int32Array.of(0)),
-      lab.input(Int32Array.of(0)),
-    ];
-    lab.kernels.kmeans_measure(
-      1,
-      1,
-      directory,
-      d,
-      1,
-      centres + 8 * (d + padding.length),
-      centres,
-      nearest,
-      near,
-      0,
-    );
-    same(lab.f32(near, 1), [36 * d], 'distance from the first centre');
+    const [near, lead, nearest] = [lab.output(4), lab.output(4), lab.output(4)];
+    const list = lab.input(Int32Array.of(0));
     lab.kernels.kmeans_compare(
       1,
       list,
@@ -192,20 +212,12 @@ onEveryTile('dense kmeans: ignores memory past the end of a row, at every length
       2,
       centres,
       -1,
-      1,
       near,
-      lower,
+      lead,
       nearest,
       0,
     );
-    same(
-      [...lab.f32(near, 1), ...lab.f32(lower, 1)],
-      [4 * d, Math.fround(6 * Math.sqrt(d))],
-      'the two nearest',
-    );
-    const sums = lab.output(new Float64Array(2 * (d + 1)));
-    lab.kernels.kmeans_sum_dense(1, 1, directory, d, 1, 0, nearest, sums);
-    same(lab.f64(sums + 8 * (d + 1), d + 1), [...x, 1], 'sums');
+    same([...lab.f32(near, 1), ...lab.f32(lead, 1)], [4 * d, 32 * d], 'the two nearest');
     lab.check(`${d} columns`);
   }
 });

@@ -85,8 +85,8 @@ for (const storage of storages) {
     }
     const next = lab.output((K * columns + 1) * 4);
     const place = lab.input(centres);
-    const inertia = lab.kernels.kmeans_step(K, columns, s, place, sums, next);
-    close(inertia, total, 2 ** -22 * total, 'inertia');
+    lab.kernels.kmeans_step(K, columns, 0, s, place, sums, next);
+    close(lab.f64(sums, 1)[0]!, total, 2 ** -22 * total, 'inertia');
     const again = lab.output(new Float64Array(cells));
     assign(centres, -1, 0, again);
     allClose(lab.f64(again, cells), lab.f64(sums, cells), 1e-9, 'nothing moved: rows stay');
@@ -178,8 +178,10 @@ onEveryBuild(
     const centres = lab.input(Float32Array.of(0, 0, 7, 8));
     const sums = lab.input(Float64Array.of(50, 6, 8, 2, 0, 0, 0));
     const next = lab.output(20);
-    assert.is(lab.kernels.kmeans_step(2, 2, s, centres, sums, next), 50);
+    assert.is(lab.kernels.kmeans_step(2, 2, 0, s, centres, sums, next), 50);
     same(lab.f32(next, 5), [3, 4, 7, 8, 5], 'centres, and how far one went');
+    assert.is(lab.kernels.kmeans_step(2, 2, 0.5, s, centres, sums, next), 37.5);
+    same(lab.f32(next, 5), [4.5, 6, 7, 8, 7.5], 'centres that overshoot');
     lab.check('step');
   },
 );

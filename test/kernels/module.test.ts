@@ -22,7 +22,7 @@ for (const variant of variants) {
       'the build reads names and arguments from the exported sources',
     );
     const memory = new WebAssembly.Memory({ initial: 16, maximum: 65536, shared: true });
-    const kernels: Record<string, unknown> = { ...instantiateKernels(module, memory) };
+    const kernels: Record<string, unknown> = { ...instantiateKernels({ main: module }, memory) };
     for (const [name, parameters] of Object.entries(kernelArguments)) {
       const kernel = kernels[name] as (...values: number[]) => number;
       assert.is(kernel.length, parameters.length, `${name} takes ${parameters.join(', ')}`);

@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { close, onEveryBuild, type Lab } from '../helpers/lab.ts';
+import { close, onEveryBuild, onEveryTile, type Lab } from '../helpers/lab.ts';
 import { candidateBytes } from '../../src/engine/memory/bindings/models/near-candidates.ts';
 import { nearWorkBytes } from '../../src/engine/memory/bindings/models/neighbours.ts';
 import { sparseSearchWorkBytes } from '../../src/engine/memory/bindings/models/near-sparse.ts';
@@ -115,10 +115,13 @@ onEveryBuild('neighbours: finds the k nearest points and breaks ties by index', 
   }
 });
 
-onEveryBuild('neighbours: quantized search is exact for any feature offset and scale', (lab) => {
+onEveryTile('neighbours: quantized search is exact for any feature offset and scale', (lab) => {
   const prng = createPrng(5);
   const [count, n, d, k] = [70, 600, 20, 4];
   const cases: Readonly<Record<string, (vector: number, j: number) => number>> = {
+    // Bytes round all of these the same way, and a large value leaves them few levels.
+    biased: (vector, j) => (j === vector % 2 ? 127 : prng.below(3) + 0.49),
+    uniform: () => prng.uniform(),
     offset: () => 1e6 + prng.below(9),
     // The distances within a group are far below the error of the products.
     groups: (vector, j) => 5000 * ((vector * (j + 1)) % 3) + prng.below(4),
@@ -126,8 +129,12 @@ onEveryBuild('neighbours: quantized search is exact for any feature offset and s
     tiny: () => 2 ** -50 * (1 + prng.below(9)),
     zeros: () => Number(prng.below(30) === 0),
   };
-  for (const [name, draw] of Object.entries(cases)) {
+  for (const [turn, [name, draw]] of [
+    ...Object.entries(cases),
+    ...Object.entries(cases),
+  ].entries()) {
     lab.reset();
+    lab.useByteProducts(turn % 2 === 0);
     // The last case has more rows than a block of the sparse search.
     const columns = name === 'zeros' ? 2 * d : d;
     const create = (length: number) =>

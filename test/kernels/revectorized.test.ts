@@ -1,4 +1,4 @@
-// V8's revectorizer is experimental, and applies to every kernel. Hosts get its flag only on the versions of Node.js on
+// V8's revectorizer is experimental, and its flag applies to every kernel. It is used only on the versions of Node.js on
 // which all tests of kernels read bit-identical results with it, in optimized code. The versions come from conda-forge.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -50,63 +50,29 @@ for (const version of testedNodeVersions) {
     assert.ok(count > files.length, 'the tests printed their hashes');
   });
 
-  longTest(`${title}: only hosts of networks get the flag, and train the same model`, async () => {
-    if (!isInstalled) return;
-    const [log, preload, out] = ['options.log', 'preload.cjs', 'model'].map((name) =>
-      join(folder, name),
-    );
-    writeFileSync(
-      preload!,
-      `require('fs').appendFileSync(${JSON.stringify(log)}, process.execArgv.join())`,
-    );
-    async function train(words: readonly string[], setting = '') {
-      writeFileSync(log!, '');
-      const command = [
-        'build/perpetuum.mjs',
-        'train',
-        ...words,
-        'examples/data/digits.csv.gz',
-        '--threads',
-        '1',
-        '--out',
-        out!,
-      ];
-      await run(node, command, {
-        PERPETUUM_WIDE_TILES: setting,
-        NODE_OPTIONS: `--require ${preload}`,
-      });
-      const { modelHash } = JSON.parse(readFileSync(join(out!, 'model.json'), 'utf8'));
-      rmSync(out!, { recursive: true });
-      assert.type(modelHash, 'string');
-      return { modelHash, hasFlag: readFileSync(log!, 'utf8').includes(revectorizerFlag) };
-    }
-    const network = [
-      'cnn',
-      '--layers',
-      'conv 16, conv 32, conv 40 5x5, pool, 64',
-      '--max-iter',
-      '2',
-    ];
-    const wide = await train(network);
-    assert.ok(wide.hasFlag);
-    assert.equal(await train(network, 'off'), { ...wide, hasFlag: false });
-    const custom = [
-      'dnn',
-      '--hidden-layer-sizes',
-      '16, own slope weights 1',
-      '--kernels',
-      'build/wasm/slope.kernel.wasm',
-      '--max-iter',
-      '1',
-    ];
-    assert.not((await train(custom)).hasFlag);
-    assert.ok((await train(custom, 'on')).hasFlag);
-    assert.not((await train(['boosting', '--n-estimators', '2'])).hasFlag);
-  });
+  longTest(
+    `${title}: the library widens its tiles, and leaves V8's flags as they were`,
+    async () => {
+      if (!isInstalled) return;
+      const program = `
+      const v8 = require('node:v8');
+      v8.setFlagsFromString(process.env.FLAG);
+      const [tag, P] = [v8.cachedDataVersionTag(), require('./build/dist/index.cjs')];
+      const X = Array.from({ length: 300 }, (_, i) => Array.from({ length: 40 }, (_, j) => Math.sin(i * j)));
+      new P.MLPRegressor({ maxIter: 2, randomState: 1, consistency: 'bsp' }).fit(X, X.map((x) => x[1]))
+        .then(async (model) => console.log(tag === v8.cachedDataVersionTag(), (await model.predict(X)).join()));`;
+      const train = (FLAG: string, setting = '') =>
+        run(node, ['-e', program], { FLAG, PERPETUUM_WIDE_TILES: setting });
+      const narrow = await train('--liftoff', 'off');
+      assert.match(narrow, /^true /);
+      for (const flag of ['--liftoff', '--no-liftoff', revectorizerFlag])
+        assert.is(await train(flag), narrow, flag);
+    },
+  );
 
   longTest(`${title}: doctor names the tiles`, async () => {
     if (!isInstalled) return;
-    assert.match(await perpetuum(['doctor']), /256 bits for networks/);
+    assert.match(await perpetuum(['doctor']), /256 bits/);
     assert.match(await perpetuum(['doctor'], 'off'), /128 bits: PERPETUUM_WIDE_TILES is off/);
   });
 

@@ -26,7 +26,6 @@ import {
   describeShapes,
   describeSpeed,
   describeSpeedLosses,
-  describeWideTiles,
   readFullSizeJobs,
 } from './speed.mjs';
 import { describeSpeedSummary, describeSummary } from './summary.mjs';
@@ -49,7 +48,6 @@ const blocks = {
   speed: [describeSpeed],
   models: [describeModels],
   shapes: [describeShapes],
-  'wide-tiles': [describeWideTiles],
   products: [describeProducts],
   accuracy: [describeAccuracy],
   scaling: [describeScaling, describeManyCores, describeWeakScaling],

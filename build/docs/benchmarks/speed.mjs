@@ -116,27 +116,6 @@ export function describeShapes(results) {
   return [formatTable(header.slice(0, rows[0].length), rows), cite('sweep', report)];
 }
 
-export function describeWideTiles(results) {
-  const jobs = readList(results, 'first', 'wide');
-  const paired = jobs
-    .filter(({ ratios }) => [ratios.wide, ratios.ours].every(Number.isFinite))
-    .map(({ ratios }) => ratios.wide / ratios.ours);
-  const count = (isCounted) => paired.filter(isCounted).length;
-  return [
-    paired.length > 0 &&
-      `With the flag, a job takes ${formatRatios(paired)} times as long as without it.\n` +
-        `Of the ${paired.length} jobs that finish both ways, ${count((ratio) => ratio < 1)} become faster and ${count((ratio) => ratio > 1)} slower.`,
-    jobs.length > 0 &&
-      formatTable(
-        [`${listNames.first}, against the peer`, ...summaryHeader],
-        [
-          ['without the flag', ...summarize(readList(results, 'first'))],
-          ['with the flag', ...summarize(jobs)],
-        ],
-      ),
-  ];
-}
-
 export function describeProducts(results) {
   const products = results
     .readJobs('blas')
@@ -149,7 +128,7 @@ export function describeProducts(results) {
     ]);
   return [
     formatTable(
-      ['matrix product', 'with the flag, GFLOP/s', 'OpenBLAS with AVX2, GFLOP/s', 'speed ratio'],
+      ['matrix product', 'wide tiles, GFLOP/s', 'OpenBLAS with AVX2, GFLOP/s', 'speed ratio'],
       products,
     ),
   ];

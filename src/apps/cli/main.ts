@@ -7,7 +7,6 @@ import { warningSignals } from '../../base/signals.ts';
 import { loadCompiled } from '../../base/code-cache.ts';
 import { listRevectorizerFlags } from '../../base/revectorizer.ts';
 import { isInputSmall } from '../../base/small-files.ts';
-import { gainsFromWideTiles } from '../../jobs/host/dense.ts';
 import { computeInlineBytesLimit } from '../../jobs/host/small.ts';
 import { preforkHosts, forkHost } from '../../jobs/launcher/fork-host.ts';
 
@@ -59,10 +58,7 @@ function estimateHostCount(): number {
   return Number.isInteger(local) && local > 0 ? Math.min(local, preforkMax) : 0;
 }
 
-/** `launch` has its own options before the command that it runs. */
-const trained = argv.includes('train') ? argv[argv.indexOf('train') + 1] : undefined;
-const kernels = argv.find((word) => /^--kernels(=|$)/.test(word));
-const flags = listRevectorizerFlags(gainsFromWideTiles({ model: trained, options: { kernels } }));
+const flags = listRevectorizerFlags();
 const preforked = preforkHosts(() => forkHost(hostEntry, flags), estimateHostCount());
 const program = loadCompiled<typeof import('../../../actors/program.ts')>(
   new URL('./program.cjs', import.meta.url),

@@ -1,7 +1,6 @@
 // Where a training's progress goes besides the terminal: log, dashboard, profile. Their code is loaded on demand.
 import { join } from 'node:path';
 import { absolutePath } from '../../base/files/address.ts';
-import { gainsFromWideTiles } from '../../jobs/host/dense.ts';
 import type { TrainJob } from '../../jobs/job.ts';
 import type { WatchRequest } from './arguments/request.ts';
 import type { Renderer } from './render.ts';
@@ -91,7 +90,6 @@ async function createProfileWatcher(
     directory: rank === 0 ? profile : join(profile, `host-${rank}`),
     capture: rank === 0 ? capture : undefined,
     model: job.model,
-    isDense: gainsFromWideTiles(job),
     hosts: hosts.length,
     print(text, fields) {
       // Rank 0 prints for all hosts.

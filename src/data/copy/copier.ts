@@ -40,6 +40,7 @@ import {
   type ParsedFile,
   type Source,
 } from './sources.ts';
+import type { KernelModule } from '../../engine/memory/kernels.ts';
 
 export { surveyKeptFields } from './kept-types.ts';
 
@@ -207,11 +208,7 @@ export async function findTypedIdName(paths: readonly string[], schema: Schema, 
 type Parsed = { readonly session: Session; readonly files: readonly ParsedFile[] };
 
 /** The files of a load, their kept fields, and their number of rows. All hosts must call this. */
-async function openSources(
-  { session, files }: Parsed,
-  keep: KeepOptions,
-  module: WebAssembly.Module,
-) {
+async function openSources({ session, files }: Parsed, keep: KeepOptions, module: KernelModule) {
   const thread = createLoaderThread({ ...session.arena, module }, 0);
   const sources: Source[] = [];
   const fields = await agreeOnFields(session.world, keep.names, async () => {
@@ -233,7 +230,7 @@ async function openSources(
 type OpenedSources = Awaited<ReturnType<typeof openSources>>;
 
 /** Pass `observer` to one load. Then all its hosts call `open`, and in any case `close`. `module`: the kernels. */
-export function createColumnCopier(keep: KeepOptions, module: WebAssembly.Module) {
+export function createColumnCopier(keep: KeepOptions, module: KernelModule) {
   const { isTyped = false } = keep;
   let parsed: Parsed | undefined;
   const cleanups: (() => unknown)[] = [];

@@ -8,14 +8,18 @@ import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import { openArena } from '../../engine/memory/arena.ts';
 import { LABEL_TABLE_BYTES, MAX_LABELS } from '../../engine/memory/bindings/parse/labels.ts';
-import { instantiateKernels, type MeterKernels } from '../../engine/memory/kernels.ts';
+import {
+  instantiateKernels,
+  type MeterKernels,
+  type KernelModule,
+} from '../../engine/memory/kernels.ts';
 import { scratchAddress, type Layout } from '../../engine/memory/layout.ts';
 import { createNamedCaller } from '../../engine/memory/named.ts';
 import { readerArguments } from '../../engine/memory/reader-arguments.ts';
 
 export type LoaderData = {
   readonly memory: WebAssembly.Memory;
-  readonly module: WebAssembly.Module;
+  readonly module: KernelModule;
   readonly layout: Layout;
   readonly threads: number;
   /** One i32: the number of scratch slots claimed so far. */

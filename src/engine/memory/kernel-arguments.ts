@@ -167,7 +167,7 @@ export const kernelArguments = {
   kmeans_weights: ['K', 'd', 'rowBytes', 's', 'centres', 'w'],
   kmeans_sum_cluster: ['count', 'directory', 'd', 'k', 'nearest', 'weights', 'sums'],
   kmeans_move_sums: ['count', 'directory', 'd', 'k', 'nearest', 'from', 'to'],
-  kmeans_step: ['K', 'd', 's', 'centres', 'sums', 'next'],
+  kmeans_step: ['K', 'd', 'overshoot', 's', 'centres', 'sums', 'next'],
   mf_rows_cg: ['first', 'last', 'lanes', 'plan', 'part', 'sums'],
   mf_choice_turn: ['n', 'rowBytes', 'rows', 'turn', 'work'],
   mf_choice_scores: ['n', 'rowBytes', 'rows'],

@@ -5,7 +5,7 @@ import { SystemError } from '../../base/errors.ts';
 import { hasPackageFile, readPackageFile } from '#node/base/package-files';
 import { byteKernels } from './arena.ts';
 import type { Kernels } from './signatures.ts';
-import { setWideTiles, usesWideTiles } from './wide-tiles.ts';
+import { compileWideTiles, linkTiles, usesWideTiles } from './wide-tiles.ts';
 
 export type KernelVariant = 'release' | 'relaxed' | 'debug';
 const variantPath = (variant: KernelVariant) => `../wasm/kernels.${variant}.wasm`;
@@ -51,16 +51,23 @@ export function chooseVariant({
   throw new SystemError('ERR_CONFIG', `${rule}, got "${requested}"`);
 }
 
-/** Compiles the variant's module. Call once per host; threads receive the module itself. */
-export function compileKernels(variant: KernelVariant): WebAssembly.Module {
+/** The compiled kernels, and their wide tiles if those are in use. */
+export type KernelModule = {
+  readonly main: WebAssembly.Module;
+  readonly tiles?: WebAssembly.Module | false;
+};
+
+/** Compiles the variant's modules. Call once per host; threads receive the modules themselves. */
+export function compileKernels(variant: KernelVariant, isWide = usesWideTiles()): KernelModule {
   if (variant === 'relaxed') assert(hasRelaxedSimd(), 'relaxed kernels only where they validate');
-  return new WebAssembly.Module(readPackageFile(variantPath(variant)));
+  const tiles = isWide && compileWideTiles(variant === 'relaxed' ? variant : 'release');
+  return { main: new WebAssembly.Module(readPackageFile(variantPath(variant))), tiles };
 }
 
 /** Wraps kernels to count and time them, in a profiled run. */
 export type MeterKernels = (kernels: Kernels, memory: WebAssembly.Memory) => Kernels;
 
-type Instance = { readonly module: WebAssembly.Module; readonly kernels: Kernels };
+type Instance = { readonly module: KernelModule; readonly kernels: Kernels };
 
 const instances = new WeakMap<WebAssembly.Memory, Instance>();
 
@@ -69,17 +76,16 @@ const instances = new WeakMap<WebAssembly.Memory, Instance>();
  * state, and creating an instance takes longer than training a small job.
  */
 export function instantiateKernels(
-  module: WebAssembly.Module,
+  module: KernelModule,
   memory: WebAssembly.Memory,
   meter?: MeterKernels,
 ): Kernels {
   let instance = instances.get(memory);
   if (instance?.module !== module) {
-    const { exports } = new WebAssembly.Instance(module, { env: { memory } });
+    const { exports } = new WebAssembly.Instance(module.main, { env: { memory } });
     instance = { module, kernels: exports as unknown as Kernels };
     instances.set(memory, instance);
-    // A thread may not see the options of its process, so it never turns wide tiles off.
-    if (usesWideTiles()) setWideTiles(memory, true);
+    linkTiles(memory, exports['table'] as WebAssembly.Table, module.tiles);
     byteKernels.set(memory, instance.kernels);
   }
   return meter === undefined ? instance.kernels : meter(instance.kernels, memory);

@@ -14,6 +14,7 @@ declare namespace WebAssembly {
   }
   class Table {
     set(index: number, value: unknown): void;
+    grow(count: number, value: unknown): number;
   }
   /** `env`: kernels, and src/engine/wasm/capture.ts. `kernel`: src/engine/wasm/repeat.ts. `a`: Emscripten modules. */
   type Imports =

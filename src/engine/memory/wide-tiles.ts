@@ -1,11 +1,16 @@
-// Tells the kernels whether to use the wide tiles of assembly/linalg/tile.ts. Results are bit-identical, but unless
-// V8 merges its vectors, a wide tile is the slower one.
+// Gives the kernels the wide tiles of assembly/tiles. Results are bit-identical, but unless V8 merges its vectors, a wide
+// tile is the slower one.
 import { SystemError } from '../../base/errors.ts';
+import { readPackageFile } from '#node/base/package-files';
 import {
+  canRevectorizeModule,
+  compileRevectorized,
+  getNodeVersion,
   isRevectorizing,
   readWideTilesSetting,
   wideTilesVariable,
 } from '../../base/revectorizer.ts';
+import { BYTE_PRODUCTS_AT, HAS_BYTE_INSTRUCTION, PREFERS_BYTES } from './bindings/linalg/bytes.ts';
 import { WIDE_TILES_AT } from './bindings/linalg/tile.ts';
 
 // (module (func (export "f") (param f32 f32) (result f32) … lane 0 of f32x4.relaxed_madd(x, x, y)))
@@ -28,15 +33,46 @@ export function hasWideVectors(): boolean {
   return (exports['f'] as (x: number, y: number) => number)(1 + 2 ** -13, -1 - 2 ** -12) > 0;
 }
 
-/** True if this process uses wide tiles. @throws ERR_CONFIG for an unknown setting */
+/** True if this thread compiles wide tiles. @throws ERR_CONFIG for an unknown setting */
 export function usesWideTiles(): boolean {
   const setting = readWideTilesSetting();
   if (setting === 'off') return false;
-  if (setting === undefined || setting === 'on') return isRevectorizing() && hasWideVectors();
+  if (setting === undefined || setting === 'on')
+    return (isRevectorizing() || canRevectorizeModule()) && hasWideVectors();
   throw new SystemError('ERR_CONFIG', `${wideTilesVariable} must be on or off, got "${setting}"`);
 }
 
-/** Applies to all kernels that run over `memory`. A new memory has narrow tiles. */
+const compiled = new Map<string, WebAssembly.Module>();
+
+export function compileWideTiles(variant: 'release' | 'relaxed'): WebAssembly.Module {
+  if (!compiled.has(variant))
+    compiled.set(variant, compileRevectorized(readPackageFile(`../wasm/tiles.${variant}.wasm`)));
+  return compiled.get(variant)!;
+}
+
+/** Applies to all kernels that run over `memory`, which must have the tiles. A new memory has narrow tiles. */
 export function setWideTiles(memory: WebAssembly.Memory, isWide: boolean): void {
   new Int32Array(memory.buffer, WIDE_TILES_AT, 1)[0] = Number(isWide);
+}
+
+/** Earlier versions have a slow instruction for bytes, which the baseline compiler of Node.js 20 gets wrong. */
+const hasByteInstruction = () => getNodeVersion() >= 24;
+
+/** The same for the 8-bit products of assembly/linalg/bytes.ts. Only the relaxed kernels use them. */
+export function setByteProducts(memory: WebAssembly.Memory, arePreferred: boolean): void {
+  new Int32Array(memory.buffer, BYTE_PRODUCTS_AT, 1)[0] =
+    (arePreferred ? PREFERS_BYTES : 0) | (hasByteInstruction() ? HAS_BYTE_INSTRUCTION : 0);
+}
+
+/** Gives a new instance of the kernels the fastest tiles of this machine. */
+export function linkTiles(
+  memory: WebAssembly.Memory,
+  table: WebAssembly.Table,
+  tiles: WebAssembly.Module | false | undefined,
+): void {
+  if (hasByteInstruction()) setByteProducts(memory, true);
+  if (!tiles) return;
+  for (const tile of Object.values(new WebAssembly.Instance(tiles, { env: { memory } }).exports))
+    if (typeof tile === 'function') table.grow(1, tile);
+  setWideTiles(memory, true);
 }

@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import { SystemError, toFault, type Fault } from '../../base/errors.ts';
 import { openArena } from '../memory/arena.ts';
-import { instantiateKernels } from '../memory/kernels.ts';
+import { instantiateKernels, type KernelModule } from '../memory/kernels.ts';
 import { instantiateUserKernels } from '../memory/user-kernels.ts';
 import { ringAddress, type Layout } from '../memory/layout.ts';
 import { createSender, type Event } from './messages.ts';
@@ -33,7 +33,7 @@ export type Boot = {
   readonly name: string;
   readonly memory: WebAssembly.Memory;
   readonly layout: Layout;
-  readonly module: WebAssembly.Module;
+  readonly module: KernelModule;
   readonly thread: number;
   /** Meter of the actor's thread, in a profiled run. */
   readonly meter?: ThreadMeter;

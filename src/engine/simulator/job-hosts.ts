@@ -6,7 +6,7 @@ import { SystemError } from '../../base/errors.ts';
 import type { Link } from '../../base/link.ts';
 import { hasMessage, selectMessage, type World } from '../../base/world.ts';
 import type { Arena } from '../memory/arena.ts';
-import { instantiateKernels } from '../memory/kernels.ts';
+import { instantiateKernels, type KernelModule } from '../memory/kernels.ts';
 import type { RunRequest } from '../runtime/plan.ts';
 import type { AnyProgram } from '../program/program.ts';
 import { stepInline } from '../supervisor/inline.ts';
@@ -30,7 +30,7 @@ export type HostsOptions = Link & {
   readonly createTaskRunner: CreateTaskRunner;
   /** Worker threads by rank. */
   readonly threads: readonly number[];
-  readonly module: WebAssembly.Module;
+  readonly module: KernelModule;
   /** Memories by rank. Jobs may use them one after the other, like the memory of a real host. */
   readonly memories: readonly WebAssembly.Memory[];
   /** Checks that kernels of users' programs stay within their memory. */
@@ -111,7 +111,7 @@ export const runSingleHost = (...run: Parameters<typeof stepSingleHost>): RunRes
 
 export function stepSingleHost(
   { hooks, ...run }: HostRun,
-  module: WebAssembly.Module,
+  module: KernelModule,
   threads: number,
 ): Steps<RunResult> {
   const onEvent: RunHooks['onEvent'] = (event, thread) => hooks.onEvent?.(event, thread);

@@ -9,9 +9,10 @@ import type { RunResult } from '../supervisor/host.ts';
 import { sumLags, type HostRun } from './job-hosts.ts';
 import { simulateRun } from './simulated-runs.ts';
 import { nextTurn } from '../../base/next-turn.ts';
+import type { KernelModule } from '../memory/kernels.ts';
 
 export type ReplayedRunOptions = {
-  readonly module: WebAssembly.Module;
+  readonly module: KernelModule;
   readonly threads: readonly number[];
   readonly sending: SendOptions;
   readonly signal: AbortSignal;

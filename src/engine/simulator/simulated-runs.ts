@@ -16,6 +16,7 @@ import type { RunResult } from '../supervisor/host.ts';
 import { sumLags, type HostRun } from './job-hosts.ts';
 import { Observer, type Observation } from './observer.ts';
 import { nextTurn } from '../../base/next-turn.ts';
+import type { KernelModule } from '../memory/kernels.ts';
 
 /** Behaviour of a simulated cluster. */
 export type Cluster = {
@@ -47,7 +48,7 @@ export type VirtualRun = {
 };
 
 export type SimulatedRunOptions = Cluster & {
-  readonly module: WebAssembly.Module;
+  readonly module: KernelModule;
   readonly run: number;
   readonly signal: AbortSignal;
   /** True if pushes take their real time, instead of `pushMs`. */

@@ -16,7 +16,12 @@ import {
   viewArenaRange,
   type Arena,
 } from '../memory/arena.ts';
-import { compileKernels, instantiateKernels, type KernelVariant } from '../memory/kernels.ts';
+import {
+  compileKernels,
+  instantiateKernels,
+  type KernelVariant,
+  type KernelModule,
+} from '../memory/kernels.ts';
 import { planLayout } from '../memory/layout.ts';
 import { resetRings } from '../memory/ring.ts';
 import type { Kernels } from '../memory/signatures.ts';
@@ -128,7 +133,7 @@ export type JobHost = Pick<
 export class Host {
   readonly arena: Arena;
   readonly kernels: Kernels;
-  readonly module: WebAssembly.Module;
+  readonly module: KernelModule;
   readonly variant: KernelVariant;
   /** This host can write and read state files while a run waits. */
   readonly files = true;

@@ -2,7 +2,7 @@
 // thread, a step each, until all have finished.
 import { assert } from '../../base/assert.ts';
 import type { Arena } from '../memory/arena.ts';
-import { instantiateKernels } from '../memory/kernels.ts';
+import { instantiateKernels, type KernelModule } from '../memory/kernels.ts';
 import { resetRings } from '../memory/ring.ts';
 import { instantiateUserKernels } from '../memory/user-kernels.ts';
 import type { Snapshot } from '../program/passes.ts';
@@ -25,7 +25,7 @@ import { runToCompletion, type Steps } from '../../base/steps.ts';
 /** The environment of an actor, on a thread or in a simulation. */
 export type ActorEnvironment = {
   readonly program: AnyProgram;
-  readonly module: WebAssembly.Module;
+  readonly module: KernelModule;
   /** The program's own kernels. */
   readonly userModule?: WebAssembly.Module;
   /** Receives reports of workers. */

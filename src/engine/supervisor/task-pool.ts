@@ -3,6 +3,7 @@
 import { toFault } from '../../base/errors.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { TaskRunner, Outcome } from '../runtime/actor.ts';
+import type { KernelModule } from '../memory/kernels.ts';
 
 export type TaskPool = {
   readonly threads: number;
@@ -13,7 +14,7 @@ export type TaskPool = {
 };
 
 /** Creates the task runner of a host without threads. The engine does not know what the tasks are. */
-export type CreateTaskRunner = (arena: Arena, module: WebAssembly.Module) => TaskPool;
+export type CreateTaskRunner = (arena: Arena, module: KernelModule) => TaskPool;
 
 /** The part of a worker's handle that the pool uses. */
 export type TaskRunnerHandle = Pick<TaskRunner, 'runTask'> & {

@@ -153,15 +153,16 @@ class Lowering {
         this.#carry(number);
         if (name === 'br') this.#dead = 0;
         break;
-      case 'call': {
-        const type = this.#module.bodies[number]!.type;
-        this.#drop(type.takes.length);
+      case 'call':
+      case 'call_indirect': {
+        const { bodies, types } = this.#module;
+        const type = name === 'call' ? bodies[number]!.type : types[number]!;
+        this.#drop(type.takes.length + Number(name === 'call_indirect'));
         this.#pushResults(type.results);
         break;
       }
       case 'global.get':
       case 'global.set':
-      case 'call_indirect':
         throw new NoScalarForm('kernels have no state');
       default:
         if (/^(br_table|return|unreachable)$/.test(name)) this.#dead = 0;

@@ -4,6 +4,7 @@ import { createLoaderThread } from '../../data/parse/thread.ts';
 import type { LoaderTask } from '../../data/tasks.ts';
 import type { CreateTaskRunner, HostOptions, JobHost } from '../../engine/supervisor/host.ts';
 import { createThreadlessHost } from '../../engine/supervisor/threadless-host.ts';
+import type { KernelModule } from '../../engine/memory/kernels.ts';
 
 export const createInlineLoader: CreateTaskRunner = ({ memory, layout }, module) => {
   const loader = createLoaderThread({ memory, module, layout }, 0);
@@ -17,5 +18,5 @@ export const createInlineLoader: CreateTaskRunner = ({ memory, layout }, module)
 export const createInlineHost = (
   options: HostOptions,
   memory?: WebAssembly.Memory,
-  module?: WebAssembly.Module,
+  module?: KernelModule,
 ): JobHost => createThreadlessHost(options, createInlineLoader, memory, module);

@@ -2,8 +2,7 @@
 // messages of this one are ignored.
 import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { wantsWideTiles } from '../../base/revectorizer.ts';
-import { gainsFromWideTiles } from '../host/dense.ts';
+import { readWideTilesSetting } from '../../base/revectorizer.ts';
 import { bindAddress } from '../../base/cluster-config.ts';
 import { maxBy } from '../../base/lists.ts';
 import type { DistributedJob, LaunchInfo } from '../job.ts';
@@ -60,7 +59,7 @@ export function createRankStarter(
   const start = {
     entry: entryName(hostEntry),
     cwd: process.cwd(),
-    wantsWideTiles: wantsWideTiles(job.command === 'train' && gainsFromWideTiles(job)),
+    wideTiles: readWideTilesSetting(),
     acceptsNotice: savesCheckpoints(job),
   };
   return (rank, listener) => {

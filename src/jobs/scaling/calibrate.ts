@@ -11,12 +11,13 @@ import type { JobEvent, JobHooks, TrainJob } from '../job.ts';
 import { trainJob } from '../train/train.ts';
 import type { Measurement } from './extrapolate.ts';
 import { readIteration, readMaxIter } from '../../engine/program/progress.ts';
+import type { KernelModule } from '../../engine/memory/kernels.ts';
 
 export type Calibration = {
   readonly train: TrainJob;
   readonly threads: number;
   readonly roundTripMs: number;
-  readonly module: WebAssembly.Module;
+  readonly module: KernelModule;
   /** One for each simulated host. */
   readonly memories: readonly WebAssembly.Memory[];
   readonly signal: AbortSignal;

@@ -6,7 +6,7 @@ import { createInlineLoader } from '../host/inline-host.ts';
 import { SystemError } from '../../base/errors.ts';
 import { createMemory } from '../../engine/memory/arena.ts';
 import { limits } from '../../base/limits.ts';
-import { compileKernels } from '../../engine/memory/kernels.ts';
+import { compileKernels, type KernelModule } from '../../engine/memory/kernels.ts';
 import type { Policy } from '../../engine/parameter-server/freshness.ts';
 import { awaitAllHosts, createJobHosts, sumLags } from '../../engine/simulator/job-hosts.ts';
 import {
@@ -48,7 +48,7 @@ type Simulation = {
   readonly job: SimulateJob;
   readonly hooks: JobHooks;
   readonly cluster: Cluster;
-  readonly module: WebAssembly.Module;
+  readonly module: KernelModule;
   readonly memories: readonly WebAssembly.Memory[];
 };
 

@@ -1,6 +1,6 @@
 // The assignment step of k-means: finds the nearest centre of each row. Dense rows are searched by
-// assembly/models/kmeans-dense.ts, and rows with few nonzero values by assembly/models/kmeans.ts. Both keep lower
-// bounds for each row between passes. The bounds skip distances, and never change an assignment.
+// assembly/models/kmeans-dense.ts, and rows with few nonzero values by assembly/models/kmeans.ts. The latter keeps a lower
+// bound for each row between passes, which skips distances, and never changes an assignment.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { align } from '../../engine/memory/address.ts';
 import { sumPartitions } from '../../engine/program/partition-sums.ts';
@@ -13,9 +13,13 @@ import { defineState, Solver, type TaskSteps } from '../core/solver/solver.ts';
 import { sumCluster } from './sparse-sums.ts';
 import {
   assignWorkBytes,
-  MAX_GROUPS,
-  packedCentreBytes,
+  cachedRowBytes,
+  MAX_DIRECT_CENTRES,
 } from '../../engine/memory/bindings/models/kmeans-dense.ts';
+import {
+  packedCentreBytes,
+  packingWorkBytes,
+} from '../../engine/memory/bindings/models/kmeans-centres.ts';
 import { rowWorkBytes } from '../../engine/memory/bindings/data.ts';
 
 export type LloydOptions = {
@@ -34,11 +38,11 @@ export type LloydOptions = {
   readonly addresses: Readonly<Record<'scales' | 'means' | 'centres', number>>;
 };
 
-/** `groups`: number of lower bounds for each row, one for each group of centres. */
+/** `cachedBytes`: of a quantized row that is kept for later passes, or 0. */
 type AssignmentShape = {
   readonly columns: number;
   readonly isDense: boolean;
-  readonly groups: number;
+  readonly cachedBytes: number;
 };
 
 /** A pass that assigns rows to centres. If `first` is set, it tests only the new centres, numbered from `first`. */
@@ -47,12 +51,18 @@ type AssignArgs = Batch & {
   readonly first?: number;
   /** Upper bound for the distance that a centre has moved since the last pass. */
   readonly moved?: number;
+  /** Makes the pass incremental: see kmeans_reassign_dense. */
+  readonly decay?: number;
+  /** The share of the dense rows that take part. */
+  readonly sample?: number;
+  /** About the inertia of these rows, if it is known. */
+  readonly inertia?: number;
 };
 
 /** A loop over the nonzero bytes of a row is faster while density · (clusters + `overhead`) is below `limit`. */
 export const sparseBytes = { overhead: 24, limit: 16 } as const;
-/** Most bytes of the bounds of all rows. They also take at most half as much memory as the rows. */
-const maxBoundBytes = 2 ** 28;
+/** Most bytes of the quantized rows of all hosts. More rows are quantized whenever they are searched. */
+const maxCacheBytes = 2 ** 29;
 
 function planAssignment(data: Samples, options: LloydOptions): AssignmentShape {
   const { rows, columns, storage, spill } = data;
@@ -60,15 +70,14 @@ function planAssignment(data: Samples, options: LloydOptions): AssignmentShape {
   const isBlank =
     storage === 'u8' && density * (nClusters + sparseBytes.overhead) < sparseBytes.limit;
   const isDense = storage !== 'csr' && !isBlank;
-  if (!isDense || spill !== undefined || maxIter === 0 || batchSize > 0) {
-    return { columns, isDense, groups: 1 };
-  }
-  const rowBytes = columns * (storage === 'u8' ? 1 : 4);
-  const affordable = Math.floor(Math.min(rowBytes / 2, maxBoundBytes / rows) / 4);
-  // A group is a whole number of panels of 8 centres.
-  const panels = Math.ceil(nClusters / 8);
-  const groupPanels = Math.ceil(panels / Math.max(1, Math.min(affordable, MAX_GROUPS)));
-  return { columns, isDense, groups: Math.ceil(panels / groupPanels) };
+  const isCached =
+    isDense &&
+    nClusters > MAX_DIRECT_CENTRES &&
+    maxIter > 0 &&
+    batchSize === 0 &&
+    spill === undefined &&
+    rows * cachedRowBytes(columns) <= maxCacheBytes;
+  return { columns, isDense, cachedBytes: isCached ? cachedRowBytes(columns) : 0 };
 }
 
 /** Bytes of an array with a number for each centre. */
@@ -80,10 +89,6 @@ const packedBytes = ({ columns, isDense }: AssignmentShape, centres: number): nu
 
 const assignmentWorkBytes = ({ columns, isDense }: AssignmentShape, centres: number) =>
   isDense ? assignWorkBytes(columns) : paddedBytes(centres) + paddedBytes(columns);
-
-/** Seeding keeps no bounds, so its centres form a single group. */
-const countGroups = ({ groups }: AssignmentShape, { first }: AssignArgs) =>
-  first === undefined ? groups : 1;
 
 /** Rounds of k-means‖. */
 export const seedingRounds = 5;
@@ -109,23 +114,32 @@ export const solver = new Solver({
   buffers(shape) {
     const { columns, nClusters, drawn, cells, isDense } = shape;
     return {
-      sums: f64(Math.max(drawn, cells)),
+      // An incremental pass appends the weight of the rows that have moved.
+      sums: f64(Math.max(drawn, cells + 1)),
       candidateIndex: u8(16 * drawn),
       distances: f64(drawn),
       unpacked: u8(rowWorkBytes(columns)),
       packed: u8(packedBytes(shape, nClusters)),
-      packing: u8(isDense ? 6 * (columns + 8) : 0),
+      packing: u8(isDense ? packingWorkBytes(columns) : 0),
       centres: f32(nClusters * columns),
       // The new centres, then the largest distance that one has moved.
       next: f32(nClusters * columns + 1),
       best: f32(nClusters * columns),
-      // The sums of all mini-batches so far.
+      // The sums of all mini-batches so far; without them, those of the last pass.
       counted: f64(cells),
       results: f64(3 + nClusters),
     };
   },
   local: ({ drawn, columns }) => ({ candidates: f32(drawn * columns) }),
-  perRow: ({ groups }) => ({ norms: f64(1), near: f32(1), lower: f32(groups), nearest: i32(1) }),
+  perRow: ({ isDense, cachedBytes }) => ({
+    norms: f64(1),
+    near: f32(1),
+    lower: f32(Number(!isDense)),
+    lead: f32(Number(isDense)),
+    nearest: i32(1),
+    cache: u8(cachedBytes),
+  }),
+  pieces: ['nearest', 'lead'],
   workBytes: (shape) => shape.workBytes,
   // Sparse rows may be summed by cluster, after a barrier.
   hasPlainTasks: ({ isDense }) => isDense,
@@ -135,13 +149,26 @@ export const solver = new Solver({
 });
 export type Driver = typeof solver.Driver;
 
+/** The sum of the rows' squared distances from their mean. */
+export const getSpread = defineState((_: Driver) => ({ total: 0 }));
+
+/**
+ * Bytes save only on products, which need many centres and columns to take most of the time. Their error grows with the
+ * spread of the rows, and must be small beside the inertia.
+ */
+const byteProducts = { minCentres: 32, minColumns: 64, minInertiaShare: 1 / 16 } as const;
+
+const suitsBytes = (ctx: Driver, { inertia = Infinity, sample = 1 }: AssignArgs): boolean =>
+  ctx.shape.nClusters >= byteProducts.minCentres &&
+  ctx.shape.columns >= byteProducts.minColumns &&
+  inertia >= byteProducts.minInertiaShare * sample * getSpread(ctx).total;
+
 function packCentres(ctx: Driver, centres: Float32Array, args: AssignArgs): void {
-  const { centres: K, moved = Infinity } = args;
+  const [K, allowsBytes] = [args.centres, suitsBytes(ctx, args)];
   const { scales: s, means: m } = ctx.options.addresses;
   const { columns: d, isDense } = ctx.shape;
   const { packed, packing: work } = ctx.buffers;
-  const sizes = { K, d, groups: countGroups(ctx.shape, args), hasPrevious: moved < Infinity };
-  if (isDense) callKernel(ctx, 'kmeans_pack', { s, m, centres, packed, work }, sizes);
+  if (isDense) callKernel(ctx, 'kmeans_pack', { K, d, allowsBytes, s, m, centres, packed, work });
   else ctx.kernels.kmeans_weights(K, d, paddedBytes(K), s, centres.byteOffset, packed.byteOffset);
 }
 
@@ -157,20 +184,29 @@ function searchRows(
   rows: typeof solver.Partition,
   args: AssignArgs & { readonly packed: Uint8Array; readonly sums: number },
 ): void {
-  const { centres: K, first = -1, moved = Infinity, packed, sums } = args;
+  // Without moves, only the inertia is summed.
+  const {
+    centres: K,
+    first = ctx.options.maxIter === 0 ? 0 : -1,
+    moved = Infinity,
+    packed,
+    sums,
+  } = args;
   const operands = {
     K,
-    groups: countGroups(ctx.shape, args),
     s: getScales(ctx).at,
     packed,
     w: packed,
     rowBytes: paddedBytes(K),
     first,
     moved,
-    hasBounds: moved < Infinity,
+    decay: args.decay ?? 0,
+    sample: args.sample ?? 1,
+    ...(ctx.shape.cachedBytes === 0 && { cache: 0 }),
     sums,
   };
-  const kernel = ctx.shape.isDense ? 'kmeans_assign_dense' : 'kmeans_assign';
+  const denseKernel = args.decay === undefined ? 'kmeans_assign_dense' : 'kmeans_reassign_dense';
+  const kernel = ctx.shape.isDense ? denseKernel : 'kmeans_assign';
   rows.scan((chunk) => callKernel(ctx, kernel, operands, chunk), selectBatch(rows, args));
 }
 
@@ -180,7 +216,8 @@ const findNearest = solver.task(
     reads: ['packed'],
     extents: (shape, { centres }: AssignArgs) => ({ packed: packedBytes(shape, centres) }),
     sums: 'sums',
-    length: ({ cells }, { first }) => (first === undefined ? cells : 1),
+    length: ({ cells }, { first, decay }) =>
+      first === undefined ? cells + Number(decay !== undefined) : 1,
     sparse: true,
   },
   (ctx, rows, args) => {

@@ -15,6 +15,7 @@ import { defineState, type TaskSteps } from '../core/solver/solver.ts';
 import { copy } from '../core/solver/vectors.ts';
 import { assignRows, seedingRounds, solver, type Driver } from './assignment.ts';
 import { pairArrayBytes } from '../../engine/memory/bindings/data.ts';
+import { isAccelerated } from './passes.ts';
 
 /** Number of candidates for each centre; the candidate with the smallest resulting inertia is taken. */
 const candidatesPerCentre = 3;
@@ -42,10 +43,11 @@ const viewCandidate = ({ buffers, shape }: Driver, index: number) =>
   viewRecord(buffers.candidates, index, shape.columns);
 
 /** Updates the nearest candidate of each row after `count` were added. */
-const addCandidates = (ctx: Driver, first: number, count: number) =>
+const addCandidates = (ctx: Driver, first: number, count: number, before: RowMasses) =>
   assignRows(ctx, ctx.buffers.candidates.subarray(first * ctx.shape.columns), {
     centres: count,
     first,
+    ...(first > 0 && { inertia: before.total }),
   });
 
 const getSparseCopies = defineState((): Int32Array[] => []);
@@ -91,12 +93,15 @@ function createMeasure(ctx: Driver, storage: 'f32' | 'csr') {
   };
 }
 
+/** Clocks select the numbers of `ctx.prng`, and saving the state of an accelerated run takes a clock. */
+const selectPrng = (ctx: Driver, own: Prng) => (isAccelerated(ctx) ? own : ctx.prng);
+
 /** Draws rows in rounds, each by the distances after the previous round (k-means‖). */
-function* drawInRounds(ctx: Driver, weights: RowMasses): TaskSteps<void> {
+function* drawInRounds(ctx: Driver, weights: RowMasses, prng: Prng): TaskSteps<void> {
   const count = ctx.shape.drawn / seedingRounds;
   for (let first = 0, masses = weights; first < ctx.shape.drawn; first += count) {
-    yield* drawCandidates(ctx, pickDraws(ctx.prng, masses, { first, count }));
-    masses = yield* addCandidates(ctx, first, count);
+    yield* drawCandidates(ctx, pickDraws(selectPrng(ctx, prng), masses, { first, count }));
+    masses = yield* addCandidates(ctx, first, count, masses);
   }
 }
 
@@ -113,7 +118,10 @@ function* drawSequentially(ctx: Driver, weights: RowMasses, prng: Prng): TaskSte
   let masses = weights;
   for (let first = 0, accepted = 0; first < drawn; first = accepted) {
     const proposed = Math.min(Math.max(1, first), nClusters, drawn - first);
-    yield* drawCandidates(ctx, pickDraws(ctx.prng, masses, { first, count: proposed }));
+    yield* drawCandidates(
+      ctx,
+      pickDraws(selectPrng(ctx, prng), masses, { first, count: proposed }),
+    );
     for (let index = first; index < first + proposed; index++) {
       const distances = measure(index, accepted);
       const [before, within] = [distances.subarray(0, first), distances.subarray(first)].map(
@@ -123,7 +131,7 @@ function* drawSequentially(ctx: Driver, weights: RowMasses, prng: Prng): TaskSte
       if (within! < before! && prng.uniform() * before! >= within!) continue;
       copy(ctx, viewCandidate(ctx, index), viewCandidate(ctx, accepted++));
     }
-    masses = yield* addCandidates(ctx, first, accepted - first);
+    masses = yield* addCandidates(ctx, first, accepted - first, masses);
   }
 }
 
@@ -164,7 +172,7 @@ export function* drawSeeds(ctx: Driver, weights: RowMasses, prng: Prng): TaskSte
   if (ctx.options.init === 'random') return yield* drawRandomSeeds(ctx, weights, prng);
   const { columns, nClusters, drawn } = ctx.shape;
   if (ctx.options.init === 'k-means++') yield* drawSequentially(ctx, weights, prng);
-  else yield* drawInRounds(ctx, weights);
+  else yield* drawInRounds(ctx, weights, prng);
   yield* countMembers(ctx);
   const members = ctx.buffers.sums;
   const measure = createMeasure(ctx, ctx.data.storage === 'csr' ? 'csr' : 'f32');

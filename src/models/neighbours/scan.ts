@@ -19,8 +19,8 @@ const chunkPoints = { products: 4096, tree: 65_536, sparse: 32_768 } as const;
 const chunkEntries = 2 ** 19;
 /** Values of the points of one call, if a tree is used for more columns than it can prune. They stay in the cache. */
 const scannedValues = 2 ** 16;
-/** Points are quantized or indexed anew for each chunk of rows, so chunks are as large as the caches allow. */
-const rowChunk = { maxRows: 2048, bytes: 2 ** 21 } as const;
+/** Points are quantized or indexed anew for each chunk of rows, so chunks are large. */
+const rowChunk = { maxRows: 2048, bytes: 2 ** 23 } as const;
 
 export type PointSet = Scaling & {
   /** Address of the points' coordinates. */

@@ -33,8 +33,6 @@ type CollectorOptions = {
   /** The folder for calls of custom kernels, if the user has asked for them: they contain rows of the data. */
   readonly capture: string | undefined;
   readonly model: string;
-  /** The job gains from wide tiles. */
-  readonly isDense: boolean;
   readonly hosts: number;
   readonly print: (text: string, profile: Profile) => void;
   readonly warn: (text: string) => void;
@@ -96,7 +94,7 @@ export async function createProfileCollector(options: CollectorOptions): Promise
   await makeFolder(directory).catch((cause: unknown) => {
     throw toWriteError(`--profile=${directory}`, cause, 'name another folder');
   });
-  const machine = await loadMachineLimits(options.isDense);
+  const machine = await loadMachineLimits();
   const threads: RankProfile[] = [];
   const resolveFrame = createFrameResolver(process.cwd());
   return {

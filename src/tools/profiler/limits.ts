@@ -13,15 +13,9 @@ import { listRevectorizerFlags } from '../../base/revectorizer.ts';
 import { runInProfiler } from './process.ts';
 import type { Rates, MachineLimits } from './rates.ts';
 
-/** Measures this machine. `isDense`: see LimitsTask. @throws ERR_TIMEOUT when it takes far too long. */
-export async function measureLimits(
-  threads = defaultThreads(),
-  isDense = false,
-): Promise<MachineLimits> {
-  const [measured] = await runInProfiler(
-    { kind: 'limits', threads, isDense },
-    limits.machineLimitsMs,
-  );
+/** Measures this machine. @throws ERR_TIMEOUT when it takes far too long. */
+export async function measureLimits(threads = defaultThreads()): Promise<MachineLimits> {
+  const [measured] = await runInProfiler({ kind: 'limits', threads }, limits.machineLimitsMs);
   return measured!;
 }
 
@@ -30,13 +24,13 @@ type CachedLimits = { readonly measured: number; readonly limits: MachineLimits 
 const maxMeasurements = 3;
 
 /** Path of the cache file for this processor, its number of cores, and this version of Node.js with its flags. */
-function cachePath(threads: number, isDense: boolean): string {
+function cachePath(threads: number): string {
   const machine = [
     cpus()[0]?.model,
     threads,
     process.version,
     process.arch,
-    ...listRevectorizerFlags(isDense),
+    ...listRevectorizerFlags(true),
   ].join('\n');
   const hash = createHash('sha256').update(machine).digest('hex').slice(0, 16);
   return fileURLToPath(new URL(`./machine.${hash}.json`, import.meta.url));
@@ -59,12 +53,12 @@ function maxRates(a: Rates, b: Rates): Rates {
 }
 
 /** The best limits seen so far. Only the first `maxMeasurements` runs measure. @throws ERR_TIMEOUT if that is too slow */
-export async function loadMachineLimits(isDense: boolean): Promise<MachineLimits> {
+export async function loadMachineLimits(): Promise<MachineLimits> {
   const threads = defaultThreads();
-  const path = cachePath(threads, isDense);
+  const path = cachePath(threads);
   const cached = attempt(() => JSON.parse(readFileSync(path, 'utf8')) as CachedLimits);
   if (cached !== undefined && cached.measured >= maxMeasurements) return cached.limits;
-  const { one, all } = await measureLimits(threads, isDense);
+  const { one, all } = await measureLimits(threads);
   const merged: MachineLimits = cached
     ? { threads, one: maxRates(cached.limits.one, one), all: maxRates(cached.limits.all, all) }
     : { threads, one, all };

@@ -3,6 +3,7 @@
 import { readPackageFile } from '../../base/package-files.ts';
 import { kernelArguments } from '../../engine/memory/kernel-arguments.ts';
 import type { KernelName } from '../../engine/memory/signatures.ts';
+import { setWideTiles, usesWideTiles } from '../../engine/memory/wide-tiles.ts';
 import type { Work } from '../../engine/wasm/trace-analysis.ts';
 import { readModule, type Module } from '../../engine/wasm/module.ts';
 import { createRecordedKernel } from '../../engine/wasm/recorded-kernel.ts';
@@ -32,6 +33,14 @@ export type KernelTimes = {
 };
 
 type Call = (...args: number[]) => number;
+
+/** Calls a changed copy of the kernels, which has no wide tiles. */
+function runNarrow<T>({ memory }: KernelLab, run: () => T): T {
+  setWideTiles(memory, false);
+  const result = run();
+  setWideTiles(memory, usesWideTiles());
+  return result;
+}
 
 /** A scalar version of the kernel, as a list of one; empty if the kernel uses no SIMD. */
 function instantiateScalar(
@@ -71,7 +80,7 @@ export function countWork(module: Module, name: KernelName, lab: KernelLab): Wor
     at: to,
     records,
   });
-  call(...given);
+  runNarrow(lab, () => call(...given));
   const { work, share } = measureWork({ from, to });
   return share < 1 ? undefined : scaleWork(work, 1 / steps);
 }
@@ -88,7 +97,10 @@ export function createKernelTimer(budgetMs: number): (name: KernelName) => Kerne
     const timeSize = (bytes: number): SizeTimes => {
       lab.reset();
       const { given, steps, again } = prepareCall(lab, name, bytes);
-      const calls = forms.map((form) => ({ run: createRepeater(form, type, given), again }));
+      const calls = forms.map((form, isCopy) => {
+        const run = createRepeater(form, type, given);
+        return { run: isCopy ? (times: number) => runNarrow(lab, () => run(times)) : run, again };
+      });
       const { times, rates } = timesAndRates(lab, bytes, { calls, budgetMs });
       const [ns = 0, scalarNs] = times.map((time) => time / steps);
       return { bytes, ns, scalarNs, work, limit: work && findLimit(work, ns, rates) };

@@ -1,6 +1,7 @@
 // Instantiates the kernels that measure the machine's limits (assembly/profile/limits.ts). Each probe returns its
 // amount of work: bytes, operations or loads.
 import { hasPackageFile, readPackageFile } from '../../base/package-files.ts';
+import { isRevectorizing } from '../../base/revectorizer.ts';
 import { usesWideTiles } from '../../engine/memory/wide-tiles.ts';
 
 type Exports = Readonly<Record<string, (...numbers: number[]) => number>>;
@@ -63,7 +64,8 @@ export function createProbes(memory: WebAssembly.Memory): Probes {
     read: (bytes, at) => (kernel('read')(bytes, at), bytes),
     copy: (bytes, at) => (kernel('copy')(bytes / 2, at, at + bytes / 2), bytes),
     multiplyAdd: multiplyAdd(plain),
-    fusedMultiplyAdd: relaxed && (usesWideTiles() ? multiplyAddWide : multiplyAdd(relaxed)),
+    fusedMultiplyAdd:
+      relaxed && (isRevectorizing() && usesWideTiles() ? multiplyAddWide : multiplyAdd(relaxed)),
     addSerially() {
       kernel('add_in_turn')(additions, 1);
       return additions;

@@ -10,11 +10,9 @@ import type { CustomKernelProfile, CustomKernelTask } from './custom/measure.ts'
 import type { PairRun, PairTask } from './custom/pair.ts';
 import type { MachineLimits } from './rates.ts';
 
-/** `isDense`: the limits are for a job that gains from wide tiles. */
 export type LimitsTask = {
   readonly kind: 'limits';
   readonly threads: number;
-  readonly isDense: boolean;
 };
 
 /** Times kernels at all sizes, each for about `budgetMs`. */
@@ -52,10 +50,10 @@ export function runInProfiler<T extends ProfilerTask>(
   onResult?: (result: TaskResult<T>) => void,
 ): Promise<readonly TaskResult<T>[]> {
   const results: TaskResult<T>[] = [];
-  // Users' kernels are widened only on request, as in training.
-  const gains = task.kind === 'kernels' || (task.kind === 'limits' && task.isDense);
+  // The loops that measure limits are as wide as the tiles. Users' kernels are widened only on request, as in training.
+  const widensAll = task.kind === 'kernels' || task.kind === 'limits' || undefined;
   const child = fork(entry, [], {
-    execArgv: [...hostFlags, ...listRevectorizerFlags(gains), '--no-liftoff'],
+    execArgv: [...hostFlags, ...listRevectorizerFlags(widensAll), '--no-liftoff'],
     serialization: 'advanced',
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });

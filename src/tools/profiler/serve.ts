@@ -20,7 +20,7 @@ import type {
   ProfilerTask,
 } from './process.ts';
 
-type LimitsShare = Omit<LimitsTask, 'isDense'> & {
+type LimitsShare = LimitsTask & {
   readonly thread: number;
   readonly region: ProbeMemory;
 };

@@ -1,8 +1,10 @@
 // The setting for wide tiles, on any version of Node.js. test/kernels/revectorized.test.ts runs those that have them.
+import { cachedDataVersionTag } from 'node:v8';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { wantsWideTiles } from '../../../src/base/revectorizer.ts';
-import { usesWideTiles } from '../../../src/engine/memory/wide-tiles.ts';
+import { compileKernels } from '../../../src/engine/memory/kernels.ts';
+import { canRevectorize } from '../../../src/base/revectorizer.ts';
+import { hasWideVectors, usesWideTiles } from '../../../src/engine/memory/wide-tiles.ts';
 
 function withSetting<T>(setting: string, action: () => T): T {
   process.env['PERPETUUM_WIDE_TILES'] = setting;
@@ -13,15 +15,11 @@ function withSetting<T>(setting: string, action: () => T): T {
   }
 }
 
-test('wide tiles: the setting overrides the choice by model', () => {
-  const decide = () => [wantsWideTiles(false), wantsWideTiles(true)];
-  assert.equal(withSetting('', decide), [false, true]);
-  assert.equal(withSetting('on', decide), [true, true]);
-  assert.equal(withSetting('off', decide), [false, false]);
-});
-
-test('wide tiles: a process without the flag keeps narrow tiles', () => {
-  assert.not(withSetting('on', usesWideTiles));
+test('wide tiles: a tested Node.js has them unless they are off, and keeps its flags', () => {
+  const tag = cachedDataVersionTag();
+  assert.not(withSetting('off', () => compileKernels('release').tiles));
+  assert.is(Boolean(compileKernels('release').tiles), canRevectorize() && hasWideVectors());
+  assert.is(cachedDataVersionTag(), tag);
 });
 
 test('wide tiles: an unknown setting is refused', () => {

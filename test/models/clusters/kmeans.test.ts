@@ -15,6 +15,12 @@ import {
 import { createPrng } from '../../../src/base/prng.ts';
 import { kmeans } from '../../../src/models/clusters/kmeans.ts';
 import { fitSamples } from '../../helpers/fit-cluster.ts';
+import {
+  parseTrainJob,
+  resumeTraining,
+  takeAllCheckpoints,
+  trainOnSite,
+} from '../../helpers/resumed.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-kmeans-'));
@@ -280,6 +286,46 @@ test('k-means fits row objects, saves and loads, and rejects invalid input', asy
     await refused(() => new KMeans({ nClusters: 91 }).fit(rows)),
     /nClusters must be at most the number of rows, 90, got 91/,
   );
+});
+
+/** Enough values for updates and a warm-up, in clusters that overlap. */
+function drawLarge(): number[][] {
+  const prng = createPrng(148);
+  return Array.from({ length: 17_000 }, (_, i) =>
+    Array.from({ length: 8 }, (_, j) => Math.round(16 * (((i * j) % 7) / 4 + prng.uniform())) / 16),
+  );
+}
+
+test('kmeans: large data reaches a fixed point too, also beside wild rows', async () => {
+  const X = drawLarge().map((row, i) =>
+    i % 5000 === 77 ? row.map((x) => Math.fround(x * i * 1e3)) : row,
+  );
+  for (const nClusters of [6, 14]) await checkFixedPoint(X, { nClusters, standardize: false });
+});
+
+test('kmeans: large data gives one model on any hosts, on disk, and after a checkpoint', async () => {
+  const path = join(folder, 'large.csv');
+  writeFileSync(
+    path,
+    [
+      'a,b,c,d,e,f,g,w,h',
+      ...drawLarge().map((row, i) => [...row.with(7, 1 + (i % 3)), row[7]]),
+    ].join('\n'),
+  );
+  const line = `kmeans ${path} --n-clusters 12 --n-init 2 --tol 1e-4 --sample-weight w --partitions 4`;
+  const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
+  assert.ok(states.length > 6);
+  for (const [at, threads] of [
+    [2, [2]],
+    [states.length - 2, [1, 1]],
+  ] as const)
+    assert.is(
+      (await resumeTraining(line, { threads }, states[at]!)).modelHash,
+      done.modelHash,
+      `${at}`,
+    );
+  const spilled = parseTrainJob(`${line} --spill ${join(folder, 'spill')}`);
+  assert.is((await trainOnSite(spilled, { threads: [2] }, () => ({}))).modelHash, done.modelHash);
 });
 
 test.run();

@@ -12,6 +12,7 @@ import { scalarizeKernel } from '../../../src/engine/wasm/scalar.ts';
 
 // The plain build: without vectors there is no fused multiply-add.
 process.env['PERPETUUM_KERNELS'] = 'release';
+process.env['PERPETUUM_WIDE_TILES'] = 'off';
 const lab = new KernelLab(64 * 2 ** 20);
 const memory = Buffer.from(lab.memory.buffer);
 const plain = readModule(new Uint8Array(readPackageFile('../wasm/kernels.release.wasm')));

@@ -8,7 +8,6 @@ import { parsePortRange } from '../../../base/ports.ts';
 import { hasInlineCode, importsUserCode, isProgramPath } from '../../../base/program-path.ts';
 import type { JobDone, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import { listRevectorizerFlags } from '../../../base/revectorizer.ts';
-import { gainsFromWideTiles } from '../../../jobs/host/dense.ts';
 import { forkHost } from '../../../jobs/launcher/fork-host.ts';
 import { parseHostList } from '../../../jobs/launcher/hosts.ts';
 import { checkElasticJob, launch, type LaunchOptions } from '../../../jobs/launcher/launch.ts';
@@ -95,7 +94,7 @@ export async function trainOnHosts(
     },
     listen: listenToSignal(signal),
     hostEntry,
-    startHost: () => forkHost(hostEntry, listRevectorizerFlags(gainsFromWideTiles(job))),
+    startHost: () => forkHost(hostEntry, listRevectorizerFlags()),
     watcher,
     streams: { out: process.stdout, err: process.stderr },
     ssh: splitShellWords(ssh),

@@ -16,13 +16,12 @@ import { hostFlags, relaxedSimd } from '../../../jobs/launcher/fork-host.ts';
 import { monitorJob } from '../../../jobs/launcher/monitor.ts';
 import type { Renderer } from '../../../jobs/launcher/renderer.ts';
 import {
-  canRevectorize,
   readWideTilesSetting,
   testedNodeVersions,
   wideTilesVariable,
 } from '../../../base/revectorizer.ts';
 import { chooseVariant, compileKernels } from '../../../engine/memory/kernels.ts';
-import { hasWideVectors, usesWideTiles } from '../../../engine/memory/wide-tiles.ts';
+import { usesWideTiles } from '../../../engine/memory/wide-tiles.ts';
 import { parseCommandLine } from '../arguments/parse.ts';
 import type { Environment } from '../environment.ts';
 import { findExampleData } from './demo.ts';
@@ -123,11 +122,8 @@ function checkRelaxed(): Check {
 function checkTiles(): Check {
   return runProbe('matrix tiles', `unset ${wideTilesVariable}`, () => {
     if (usesWideTiles()) return '256 bits';
-    const setting = readWideTilesSetting();
-    if (setting === 'off') return `128 bits: ${wideTilesVariable} is off`;
-    if (!canRevectorize() || !hasWideVectors())
-      return `128 bits; 256 need AVX2 and Node.js ${testedNodeVersions.join(' or ')}`;
-    return setting === 'on' ? '256 bits' : '256 bits for networks, 128 for other models';
+    if (readWideTilesSetting() === 'off') return `128 bits: ${wideTilesVariable} is off`;
+    return `128 bits; 256 need AVX2 and Node.js ${testedNodeVersions.join(' or ')}`;
   });
 }
 

@@ -14,11 +14,11 @@ export const clusterCosts: Costs = {
       among: d * rowBytes,
     };
   },
-  /** Counts all distances too. Two 16-bit operations count as one of f32. */
+  /** Two 16-bit operations count as one of f32. */
   kmeans_assign_dense(args, data) {
-    const { count, d, K, groups } = args;
+    const { count, d, K } = args;
     return {
-      bytes: estimateRowStats(data, args).bytes + (20 + 4 * groups) * count + 6 * K * d,
+      bytes: estimateRowStats(data, args).bytes + 24 * count + 6 * K * d,
       operations: count * (K * (d + 5) + 8 * d),
     };
   },

@@ -6,7 +6,7 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { attempt } from '../../../base/attempt.ts';
 import { limits } from '../../../base/limits.ts';
-import { listRevectorizerFlags } from '../../../base/revectorizer.ts';
+import { listRevectorizerFlags, wideTilesVariable } from '../../../base/revectorizer.ts';
 import type { FromHost } from '../channel.ts';
 import { hostFlags } from '../fork-host.ts';
 import { keepFolderFresh } from '../../../base/stale-folders.ts';
@@ -32,7 +32,7 @@ type HostListener = {
 /** Starts the host process from the unpacked code, in the launcher's working directory if that exists here. */
 function startHost(
   folder: string,
-  { entry, cwd, wantsWideTiles }: Extract<ToAgent, { kind: 'start' }>,
+  { entry, cwd, wideTiles }: Extract<ToAgent, { kind: 'start' }>,
   { send, finish }: HostListener,
 ): ChildProcess {
   const directory = [cwd, attempt(homedir)].find((path) => path && existsSync(path)) ?? tmpdir();
@@ -40,11 +40,12 @@ function startHost(
     const text = `the folder ${cwd} does not exist here: relative paths are resolved against ${directory}`;
     send({ kind: 'note', text });
   }
+  if (wideTiles) process.env[wideTilesVariable] = wideTiles;
   const host = fork(join(folder, 'build/dist', entry), [folder], {
     // An explicit `execArgv`, so that the child does not inherit this process's `-e` program.
     cwd: directory,
     serialization: 'advanced',
-    execArgv: [...hostFlags, ...listRevectorizerFlags(wantsWideTiles)],
+    execArgv: [...hostFlags, ...listRevectorizerFlags()],
     // Standard output carries the frames to the launcher, so programs print to standard error.
     stdio: ['ignore', 2, 2, 'ipc'],
   });

@@ -22,12 +22,12 @@ import type { FromHost, ToHost } from '../channel.ts';
 
 export type ToAgent =
   /** `entry`: the host's entry file in the package. `cwd`: the working directory, used if it exists on the host. */
-  /** `wantsWideTiles`: the agent's Node.js decides whether the host gets them. */
+  /** `wideTiles`: the launcher's PERPETUUM_WIDE_TILES. */
   | {
       readonly kind: 'start';
       readonly entry: string;
       readonly cwd: string;
-      readonly wantsWideTiles: boolean;
+      readonly wideTiles: string | undefined;
       /** If false, SIGTERM ends the agent and its host process at once. */
       readonly acceptsNotice: boolean;
     }

@@ -21,7 +21,7 @@ export type RemoteOptions = {
   /** The host's entry file in the package. */
   readonly entry: string;
   readonly cwd: string;
-  readonly wantsWideTiles: boolean;
+  readonly wideTiles: string | undefined;
   readonly acceptsNotice: boolean;
 };
 
@@ -134,7 +134,7 @@ class RemoteRank implements RankProcess {
   }
 
   #greet(greeting: { hello: Hello; rest: Buffer }): void {
-    const { host, code, entry, cwd, wantsWideTiles, acceptsNotice } = this.#options;
+    const { host, code, entry, cwd, wideTiles, acceptsNotice } = this.#options;
     this.#hello = greeting.hello;
     const versionFault = nodeFault(host, greeting.hello.node);
     if (versionFault !== undefined) return this.#refuse(versionFault);
@@ -143,7 +143,7 @@ class RemoteRank implements RankProcess {
       if (!this.#ssh.stdin.writable) return;
       this.#ssh.stdin.write(bytes);
       this.#hasSentCode = true;
-      this.#write({ kind: 'start', entry, cwd, wantsWideTiles, acceptsNotice });
+      this.#write({ kind: 'start', entry, cwd, wideTiles, acceptsNotice });
     });
     this.#read(greeting.rest);
   }

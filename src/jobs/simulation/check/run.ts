@@ -25,11 +25,12 @@ import { createInlineLoader } from '../../host/inline-host.ts';
 import type { JobHooks, TrainJob } from '../../job.ts';
 import { trainJob } from '../../train/train.ts';
 import { withModuleCopies } from './module-copies.ts';
+import type { KernelModule } from '../../../engine/memory/kernels.ts';
 
 export type Bench = {
   readonly train: TrainJob;
   readonly cluster: Cluster;
-  readonly module: WebAssembly.Module;
+  readonly module: KernelModule;
   readonly hooks: JobHooks;
 };
 

@@ -1,8 +1,6 @@
 // Timing cases for the kernels that compare rows with centres, points and atoms: see ../cases.ts.
-import {
-  assignWorkBytes,
-  packedCentreBytes,
-} from '../../../engine/memory/bindings/models/kmeans-dense.ts';
+import { assignWorkBytes } from '../../../engine/memory/bindings/models/kmeans-dense.ts';
+import { packedCentreBytes } from '../../../engine/memory/bindings/models/kmeans-centres.ts';
 import { candidateBytes } from '../../../engine/memory/bindings/models/near-candidates.ts';
 import { descentWorkBytes } from '../../../engine/memory/bindings/models/codes-lanes.ts';
 import { nearWorkBytes } from '../../../engine/memory/bindings/models/neighbours.ts';
@@ -55,8 +53,7 @@ export const distances: TimingCases = {
       callKernel(lab, 'kmeans_pack', {
         K,
         d,
-        groups: 1,
-        hasPrevious: 0,
+        allowsBytes: 0,
         s,
         m,
         centres: lab.floats(K * d),
@@ -78,13 +75,14 @@ export const distances: TimingCases = {
       return {
         ...data,
         K,
-        groups: 1,
         packed,
         norms,
+        cache: 0,
+        row: 0,
+        sample: 1,
         first: -1,
-        hasBounds: 0,
         near: lab.allocate(4 * rows),
-        lower: lab.allocate(4 * rows),
+        lead: lab.allocate(4 * rows),
         nearest: lab.allocate(4 * rows),
         sums: lab.allocate(8 * (1 + K * (d + 1))),
         work,

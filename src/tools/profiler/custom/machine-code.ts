@@ -42,7 +42,7 @@ const normalizePrinted = (text: string) =>
 function compilePrinting(bytes: Uint8Array): Promise<string> {
   return new Promise((resolve) => {
     const options = { maxBuffer: 2 ** 28, timeout: timeoutMs };
-    const args = [...hostFlags, ...listRevectorizerFlags(false), ...flags, '--eval', script];
+    const args = [...hostFlags, ...listRevectorizerFlags(), ...flags, '--eval', script];
     const child = execFile(process.execPath, args, options, (error, out) =>
       resolve(error ? '' : normalizePrinted(out)),
     );

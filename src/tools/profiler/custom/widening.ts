@@ -1,5 +1,9 @@
 // Says whether V8 has merged the vectors of a user's kernel into 256-bit instructions.
-import { canRevectorize, wantsWideTiles, wideTilesVariable } from '../../../base/revectorizer.ts';
+import {
+  canRevectorize,
+  readWideTilesSetting,
+  wideTilesVariable,
+} from '../../../base/revectorizer.ts';
 import type { KernelReport } from './kernel-report.ts';
 
 /** The lines with an instruction on a 256-bit register, as `source:line`. */
@@ -11,7 +15,7 @@ export const listWidenedLines = ({ machineCode }: KernelReport): readonly string
 /** Empty where no kernel can be widened. */
 export function formatWidening(report: KernelReport): string {
   if (!canRevectorize() || report.machineCode === undefined) return '';
-  if (!wantsWideTiles(false))
+  if (readWideTilesSetting() !== 'on')
     return `Not widened to 256 bits: custom kernels opt in with ${wideTilesVariable}=on.\n`;
   const lines = listWidenedLines(report).map((place) => Number(place.split(':').at(-1)));
   if (lines.length === 0)

@@ -64,7 +64,7 @@ function* expandBasis(basis: Basis): TaskSteps<RitzPairs> {
   const { k, blockSize, passSize, hasGram } = ctx.shape;
   const end = Math.min(length, state.m + passSize);
   for (;;) {
-    const count = Math.min(blockSize, end - state.m);
+    const count = Math.min(blockSize, state.band, end - state.m);
     loadBlock(basis, state.m, count);
     yield* state.side === 'rowBasis' ? multiplyGram(ctx) : multiplyCovariance(ctx);
     appendProducts(basis, count);

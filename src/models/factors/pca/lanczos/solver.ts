@@ -31,6 +31,8 @@ const oversampling = 4;
  * but more scans of the data.
  */
 const directionsPerWidth = 64;
+/** Dense blocks of many directions have the width of one wide tile, which reads the rows in place. */
+const tileWidth = 16;
 /** The row side scans the data twice per product, so its vectors must be this many times shorter. */
 export const minColumnsPerRow = 2;
 /** The Gram matrix costs half a product per row, and saves those of several passes. */
@@ -40,9 +42,9 @@ export const gramBatch = 64;
 
 function computeShape({ data, options: { nComponents: k } }: Setup<LanczosOptions>) {
   const { columns: d, rows: n, storage } = data as Samples;
-  const blockSize =
-    (storage === 'csr' ? 4 : 8) * Math.ceil((k + oversampling) / directionsPerWidth);
-  const passSize = blockSize * Math.ceil((k + oversampling) / blockSize);
+  const width = (storage === 'csr' ? 4 : 8) * Math.ceil((k + oversampling) / directionsPerWidth);
+  const passSize = width * Math.ceil((k + oversampling) / width);
+  const blockSize = storage !== 'csr' && passSize > 2 * tileWidth ? tileWidth : width;
   const hasRowSide = passSize < n && minColumnsPerRow * n <= d;
   const hasGram = hasRowSide && storage !== 'csr' && n <= maxGramRowsPerDirection * passSize;
   const restartSize = passSize + Math.max(16, paddedWidth(passSize / 4));
