@@ -59,7 +59,7 @@ export { kmeans_weights, kmeans_assign, kmeans_sum_cluster, kmeans_move_sums, km
 export { medoid_cost } from './models/medoids';
 export { mf_rows_cg } from './models/mf-cg';
 export { mf_choice_users, mf_choice_items, mf_choice_rows, mf_choice_turn, mf_choice_scores } from './models/mf-choices';
-export { mf_row_starts, mf_place_rows, mf_confidence, mf_first_rows } from './models/mf-columns';
+export { mf_row_starts, mf_place_rows, mf_merge_rows, mf_confidence, mf_first_rows } from './models/mf-columns';
 export { mf_codable, mf_count, mf_order, mf_partition, mf_count_runs, mf_runs, mf_lay_out, mf_place, mf_item_sums, mf_user_sums, mf_start_rows, mf_rates, mf_penalty, mf_lay } from './models/mf-grid';
 export { mf_rare, mf_liked } from './models/mf-liked';
 export { mf_needed, mf_need, mf_count_needs, mf_near, mf_near_rows } from './models/mf-near';

@@ -38,6 +38,31 @@ export function mf_place_rows(
 }
 
 /**
+ * Adds up the values of equal ids in each of n rows, and moves the rows together. Returns the number of ratings that
+ * remain. positions: scratch of an i32 for each id, with any content.
+ */
+export function mf_merge_rows(n: i32, starts: usize, ids: usize, values: usize, positions: usize): i32 {
+  let from: usize = 0, to: usize = 0;
+  for (let row: usize = 0; row < <usize>n << 2; row += 4) {
+    const first = to, end = <usize>load<i32>(starts + row, 4) << 2;
+    for (; from < end; from += 4) {
+      const id = load<u32>(ids + from), value = load<f32>(values + from);
+      const cell = positions + (<usize>id << 2), at = load<usize>(cell) << 2;
+      if (at >= first && at < to && load<u32>(ids + at) == id) {
+        store<f32>(values + at, load<f32>(values + at) + value);
+        continue;
+      }
+      store<usize>(cell, to >>> 2);
+      store<u32>(ids + to, id);
+      store<f32>(values + to, value);
+      to += 4;
+    }
+    store<i32>(starts + row, <i32>(to >>> 2), 4);
+  }
+  return <i32>(to >>> 2);
+}
+
+/**
  * Converts implicit-feedback ratings r, whose confidence is 1 + w with w = a·r. `weights` gets √w, and r in `values` is
  * replaced by the target (1 + w)/√w; both are 0 if r ≤ 0. Then (1+w)(1−s)² − s² = (target − √w·s)² + a constant.
  */

@@ -23,11 +23,11 @@ export function i32_shift(n: i32, delta: i32, x: usize): void {
   }
 }
 
-/** x[i] ← x[i] − base if this is in [0, count), else −1. */
+/** x[i] ← x[i] − base if this is in [0, count). Other x[i] get the sign bit, so that they stay distinct. */
 export function i32_rebase(n: i32, base: i32, count: i32, x: usize): void {
   for (let i = 0; i < n; i++) {
     const id = load<i32>(x) - base;
-    store<i32>(x, <u32>id < <u32>count ? id : -1);
+    store<i32>(x, <u32>id < <u32>count ? id : load<i32>(x) | i32.MIN_VALUE);
     x += 4;
   }
 }

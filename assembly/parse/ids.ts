@@ -101,7 +101,13 @@ export function internBlockId(table: usize, at: usize, bytes: i32): i32 {
   return internId(table, at, bytes, hashId(at, bytes));
 }
 
-/** numbers[e] ← the number of a block's entry e in the shared table, or −1 if its text is unknown. */
+/** The negative number of an unknown text. It follows from the text alone, so it is the same in every file and on every host. */
+@inline
+function numberUnknownId(entry: usize): i32 {
+  return load<i32>(entry, 8) | i32.MIN_VALUE;
+}
+
+/** numbers[e] ← the number of a block's entry e in the shared table, or `numberUnknownId`. */
 export function ids_merge(block: usize, table: usize, numbers: usize): void {
   const entries: usize = idTableAt(block).entries, end = idTableAt(block).count;
   const tableNumbers: usize = idTableAt(table).numbers;
@@ -109,7 +115,7 @@ export function ids_merge(block: usize, table: usize, numbers: usize): void {
     const entry = entries + <usize>i * ENTRY_BYTES;
     const entryIndex = internId(table, load<u32>(entry), load<i32>(entry, 4), load<u32>(entry, 8));
     const number = tableNumbers != 0 && entryIndex >= 0 ? load<i32>(tableNumbers + (<usize>entryIndex << 2)) : entryIndex;
-    store<i32>(numbers + (<usize>i << 2), number);
+    store<i32>(numbers + (<usize>i << 2), entryIndex < 0 ? numberUnknownId(entry) : number);
   }
 }
 
@@ -152,7 +158,7 @@ export function ids_integers(table: usize): i32 {
   return 1;
 }
 
-/** numbers[e] ← entry e's integer value minus `base`, if this is in [0, count), else −1. */
+/** numbers[e] ← entry e's integer value minus `base`, if this is in [0, count); else negative, as in `i32_rebase`. */
 export function ids_values(table: usize, base: i32, count: i32): void {
   const entries: usize = idTableAt(table).entries, end = idTableAt(table).count;
   const numbers: usize = idTableAt(table).numbers;
@@ -160,7 +166,8 @@ export function ids_values(table: usize, base: i32, count: i32): void {
     const entry = entries + <usize>i * ENTRY_BYTES;
     const value = parseInteger(load<u32>(entry), load<i32>(entry, 4));
     const id = value - base;
-    store<i32>(numbers + (<usize>i << 2), value >= 0 && <u32>id < <u32>count ? id : -1);
+    const number = value < 0 ? numberUnknownId(entry) : <u32>id < <u32>count ? id : value | i32.MIN_VALUE;
+    store<i32>(numbers + (<usize>i << 2), number);
   }
 }
 

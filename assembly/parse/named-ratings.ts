@@ -99,9 +99,9 @@ function idBytes(from: usize, to: usize): i32 {
 }
 
 /** Reads the time [from, to): a number as it is, or the days of a date; NaN if the text is neither. */
-function parseTime(from: usize, to: usize, state: usize): f64 {
+function parseTime(from: usize, to: usize, forms: i32, state: usize): f64 {
   if (readNumber(from, state) == to) return load<f64>(state, NUMBER);
-  return date_read(from, to, ANY_FORM, state) == 0 ? NaN : load<f64>(state, NUMBER);
+  return date_read(from, to, forms, state) == 0 ? NaN : load<f64>(state, NUMBER);
 }
 
 /**
@@ -111,6 +111,7 @@ function parseTime(from: usize, to: usize, state: usize): f64 {
  *
  *   user, item   × i32: entries in the block's id tables, `users` and `items`
  *   times        × f64: the field `timeField`, unless that is −1
+ *   barredForms  the forms of dates (dates.ts) that a time cannot have
  *   valueOffset  subtracted from each value before it is rounded to f32
  *   lenient      if set, invalid lines are skipped and counted. Lines without a user, an item or a value are
  *                also counted separately
@@ -118,7 +119,7 @@ function parseTime(from: usize, to: usize, state: usize): f64 {
 export function parse_named_ratings(
   text: usize, end: usize, state: usize, delimiter: u32, comment: u32, fields: i32, userField: i32,
   itemField: i32, valueField: i32, timeField: i32, lenient: i32, marks: usize, rowsMax: i32, users: usize, items: usize,
-  user: usize, item: usize, value: usize, times: usize, valueOffset: f64,
+  user: usize, item: usize, value: usize, times: usize, valueOffset: f64, barredForms: i32,
 ): i32 {
   let p = text, line = 0, rows = 0, sum: f64 = 0;
   let lowest: f32 = f32.MAX_VALUE, highest: f32 = -f32.MAX_VALUE;
@@ -170,7 +171,7 @@ export function parse_named_ratings(
           }
           missing &= 3;
         } else if (field == timeField) {
-          time = parseTime(from, to, state);
+          time = parseTime(from, to, ANY_FORM & ~barredForms, state);
         } else if (field >= fields && code == DONE) {
           code = MANY_FIELDS;
           errorAt = begin;

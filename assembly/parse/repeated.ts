@@ -134,7 +134,7 @@ export function pairs_turn(from: i32, to: i32, base: u32, cursors: usize): void 
 
 /**
  * Compacts a block to the first entry of each (user, item) pair, and stores the new count. The entry gets the merged
- * rating but keeps its time. Pairs whose merged rating is below `least` are removed.
+ * rating, and with the latest rating its time. Pairs whose merged rating is below `least` are removed.
  */
 export function pairs_keep(
   block: usize, from: i32, to: i32, base: u32, how: i32,
@@ -145,20 +145,21 @@ export function pairs_keep(
   const time: usize = load<u32>(block, 16);
   let outOffset: usize = 0;
   for (let k: usize = 0; k < size; k += 4) {
-    let x = load<f32>(value + k);
+    let x = load<f32>(value + k), when = time ? load<f64>(time + (k << 1)) : 0;
     if (isInRange(user + k, from, to)) {
       const entry = advanceCursor(cursors, user + k);
       const at = entry - base, leader = load<u32>(first + (at << 2));
       if (leader == <u32>entry) {
         const sum = load<f64>(sums + (at << 3));
         x = <f32>(how == SUM || how == LATEST ? sum : sum / load<f64>(others + (at << 3)));
+        if (how == LATEST) when = load<f64>(others + (at << 3));
       } else if (leader != UNIQUE) continue;
       if (x < least) continue;
     }
     store<u32>(user + outOffset, load<u32>(user + k));
     store<u32>(item + outOffset, load<u32>(item + k));
     store<f32>(value + outOffset, x);
-    if (time) store<f64>(time + (outOffset << 1), load<f64>(time + (k << 1)));
+    if (time) store<f64>(time + (outOffset << 1), when);
     outOffset += 4;
   }
   store<u32>(block, <u32>(outOffset >>> 2));
@@ -223,7 +224,7 @@ export function pairs_route(block: usize, owners: usize, self: i32, hosts: i32, 
 
 /**
  * Compacts a block after the other hosts have merged their ratings in `routed`, and stores the new count. A rating of
- * another host stays, with its merged value, if it is that host's next remaining one. Times are not moved.
+ * another host stays, with its merged value and time, if it is that host's next remaining one.
  * ranges: hosts × { first, last }, i32, the remaining ratings of each host in `routed`; they are used up.
  */
 export function pairs_update(block: usize, owners: usize, self: i32, ranges: usize, routed: usize): void {
@@ -231,18 +232,21 @@ export function pairs_update(block: usize, owners: usize, self: i32, ranges: usi
   const value: usize = load<u32>(block, 12), size = <usize>load<u32>(block) << 2;
   const keptUser: usize = load<u32>(routed, 4), keptItem: usize = load<u32>(routed, 8);
   const keptValue: usize = load<u32>(routed, 12);
+  const time: usize = load<u32>(block, 16), keptTime: usize = load<u32>(routed, 16);
   let outOffset: usize = 0;
   for (let k: usize = 0; k < size; k += 4) {
     const u = load<u32>(user + k), i = load<u32>(item + k), owner = findOwner(owners, user + k);
-    let x = load<f32>(value + k);
+    let x = load<f32>(value + k), timeAt = time + (k << 1);
     if (owner != <usize>self) {
       const range = ranges + (owner << 3), next = load<u32>(range), at = <usize>next << 2;
       if (next == load<u32>(range, 4) || load<u32>(keptUser + at) != u || load<u32>(keptItem + at) != i) continue;
       x = load<f32>(keptValue + at);
+      timeAt = keptTime + (at << 1);
       store<u32>(range, next + 1);
     }
     store<u32>(user + outOffset, u);
     store<u32>(item + outOffset, i);
+    if (time) store<f64>(time + (outOffset << 1), load<f64>(timeAt));
     store<f32>(value + outOffset, x);
     outOffset += 4;
   }

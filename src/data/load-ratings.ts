@@ -16,6 +16,7 @@ import {
   computeIdRange,
   unknownIdWarnings,
 } from './load/rating-ids.ts';
+import { convertTimes, surveyTimes } from './load/rating-times.ts';
 import type { RatingsOptions } from './load/rating-options.ts';
 import {
   hasIntegerIds,
@@ -43,7 +44,8 @@ import { dedupeMessages, msg, type Message } from '../base/message.ts';
 import { listTidyNotes } from './tidy/findings.ts';
 
 export { countRatings };
-export { readUserList } from './load/user-list.ts';
+export { chooseTimeConversion, DAY_MS } from './load/rating-times.ts';
+export { readIdList } from './load/id-list.ts';
 export { findRoleCandidates, isOpinionName } from './probe/roles.ts';
 
 export type LoadedRatings = Ratings & {
@@ -55,9 +57,20 @@ export type LoadedRatings = Ratings & {
 };
 
 /** The names of the columns of users, items and ratings; their numbers if they have none. */
-function columnNames({ names, columns: { user, item, rating } }: RatingsShape): RatingNames {
+function columnNames(shape: RatingsShape): RatingNames {
+  const {
+    names,
+    columns: { user, item, rating },
+    time,
+    namedTime,
+  } = shape;
   const name = (column: number) => names[column] || String(column);
-  return { user: name(user), item: name(item), ...(rating >= 0 && { rating: name(rating) }) };
+  return {
+    user: name(user),
+    item: name(item),
+    ...(rating >= 0 && { rating: name(rating) }),
+    ...(namedTime && { time: name(time) }),
+  };
 }
 
 /** Frees the memory and the spill space of an abandoned attempt to read the files. */
@@ -66,8 +79,13 @@ function discard({ arena, spill }: Session, mark: number): void {
   if (spill !== undefined) resetSpillFile(spill);
 }
 
+/** True if the ratings keep their times: those of --time, or those of the model that they update. */
+const keepsTimes = (probes: Probes, { columns, extend }: RatingsOptions) =>
+  (columns?.time !== undefined || extend === true) &&
+  probes.every(({ shape }) => shape?.kind === 'ratings' && shape.namedTime !== undefined);
+
 /** All ratings of the files. `timed`: with their times. */
-async function readAll(
+async function parseAll(
   session: Session,
   probes: Probes,
   options: RatingsOptions,
@@ -104,7 +122,7 @@ async function readAll(
       throw new SystemError('ERR_DATA', msg`${doubt}, or add a header such as user,item,timestamp`);
     warnings.push(doubt);
   }
-  return {
+  const data: Omit<LoadedRatings, 'warnings'> = {
     kind: 'ratings',
     format,
     count,
@@ -127,8 +145,42 @@ async function readAll(
       }),
     ...(spill && { spill: { ...describeSpillFile(spill), arrayBytes: spill.arrayBytes ?? 0 } }),
     notes: [],
-    warnings: [...warnings, ...skipped, ...(await unknownIdWarnings(session, parsed, options))],
   };
+  return {
+    ...data,
+    warnings: [...warnings, ...skipped, ...(await unknownIdWarnings(session, data, options))],
+  };
+}
+
+/** `parseAll` with converted times, if they are kept. Dates such as 04/03/2001 are read in the order that fits more of them. */
+async function readAll(
+  session: Session,
+  probes: Probes,
+  options: RatingsOptions,
+  timed = false,
+): Promise<LoadedRatings> {
+  if (!keepsTimes(probes, options)) return parseAll(session, probes, options, timed);
+  const [mark, { path }] = [session.arena.mark(), probes[0]];
+  const isAmbiguous =
+    options.dayFirst === undefined &&
+    probes.some(({ shape }) => shape?.kind === 'ratings' && shape.namedTime?.isAmbiguous);
+  const read = async (dayFirst: boolean) => {
+    discard(session, mark);
+    const data = await parseAll(session, probes, { ...options, dayFirst }, true);
+    return { data, times: await surveyTimes(session, data, isAmbiguous) };
+  };
+  let { data, times } = await read(options.dayFirst ?? true);
+  if (isAmbiguous && times.missing > 0) {
+    const { missing } = times;
+    ({ data, times } = await read(false));
+    if (times.missing >= missing) ({ data, times } = await read(true));
+  }
+  const warnings = [...data.warnings, ...convertTimes(session, data, { ...times, path })];
+  if (isAmbiguous && !times.hasLateDay)
+    warnings.push(
+      msg`${path}: the times are read as day, month, year; override with --no-day-first`,
+    );
+  return { ...data, hasTimes: true, warnings };
 }
 
 /**
@@ -144,6 +196,8 @@ async function readMerged(
   const { arena, spill, control } = session;
   const beforeReading = arena.mark();
   const data = await readAll(session, probes, options, mergeMode === 'latest');
+  // Each event keeps its time, so the model adds up those of a pair.
+  if (data.hasTimes && mergeMode === 'sum') return data;
   const beforeMerging = arena.mark();
   const task = {
     kind: 'pairs',
@@ -163,6 +217,7 @@ async function readMerged(
   const { seen, merged } = paired;
   if (merged === undefined || mergeMode === undefined) return { ...data, seen };
   const { repeated, returned, ...ratings } = merged;
+  if (!data.hasTimes) ratings.blocks = ratings.blocks.map(({ time: _, ...block }) => block);
   const rowCounts = skipRows(data.rowCounts, { mergedPair: repeated, returnedPurchase: returned });
   requireRows(ratings.count, probes[0].path);
   return { ...data, ...ratings, seen, rowCounts, notes: describeMerge(merged, mergeMode) };
@@ -205,7 +260,7 @@ async function planRatingSpill(
         return size > 0 && size <= maxIdSpan(count) ? size : 1;
       };
       const sides = { users: estimateIdCount('user'), items: estimateIdCount('item') };
-      return { ...unmeasured, count, ...sides, areEvents };
+      return { ...unmeasured, count, ...sides, areEvents, hasTimes: keepsTimes(probes, options) };
     },
   );
   session.arena.release(mark);
@@ -271,9 +326,12 @@ async function readProbed(
   // Lines without a rating are events: the rating of a pair is its number of lines.
   const areEvents = options.values === 'optional' && probes.every(isPairsFile);
   const sizes = options.preview && (await sampleRatings(session, probes, options));
-  if (sizes) await options.preview?.([{ ...unmeasured, ...sizes, areEvents }]);
+  if (sizes)
+    await options.preview?.([
+      { ...unmeasured, ...sizes, areEvents, hasTimes: keepsTimes(probes, options) },
+    ]);
   const loadSession = await planRatingSpill(session, probes, options, areEvents);
-  // Ids that a model lacks are all −1, so their pairs cannot be told apart.
+  // Pairs with ids that a model lacks cannot be merged.
   if (areEvents && (options.keepsEvents === true || options.like !== undefined))
     return { ...(await readAll(loadSession, probes, options)), areEvents };
   if (areEvents) return { ...(await readMerged(loadSession, probes, options, 'sum')), areEvents };
@@ -315,6 +373,11 @@ async function readFiles(
   return withSession(host, options, async (session) => {
     const probes = await probeFiles(session, paths, request);
     requireFormat(probes[0].format, ['ratings', 'mtx'], 'ratings');
+    if (roles?.time !== undefined && !keepsTimes(probes, options))
+      throw new SystemError(
+        'ERR_CONFIG',
+        msg`--time needs a table with one event per line, but ${probes[0].path} has no column of times`,
+      );
     session.setTotalBytes(sumBy(probes, ({ bytes }) => bytes));
     const ratings = {
       ...(await readProbed(session, probes, options)),

@@ -126,7 +126,7 @@ export function summarizeMerge(
 }
 
 export const resizeBlocks = (blocks: readonly RatingBlock[], counts: readonly number[]) =>
-  blocks.map(({ time: _, ...block }, i): RatingBlock => ({ ...block, count: counts[i]! }));
+  blocks.map((block, i): RatingBlock => ({ ...block, count: counts[i]! }));
 
 export type RangeMerge = {
   /** Number of ratings that remain in each block. */

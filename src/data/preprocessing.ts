@@ -44,7 +44,11 @@ type Variants = {
     | 'columns'
     | 'labelOffset'
     | 'legacyTypes'
-  >;
+  > & {
+    /** Which integer ids have ratings, as a saved model has it (models/factors/mf/counts.ts). */
+    readonly userRated?: string | undefined;
+    readonly itemRatings?: string | undefined;
+  };
 };
 
 export type Preprocessing<Kind extends Dataset['kind']> = Variants[Kind];
@@ -64,8 +68,17 @@ type SavedModelParts = {
 };
 
 function extractIds({ facts, tensors }: SavedModelParts['ratings']): Variants['ratings'] {
-  const { users, items, userBase, itemBase, columns, labelOffset, legacyTypes } =
-    facts as unknown as Ratings;
+  const {
+    users,
+    items,
+    userBase,
+    itemBase,
+    columns,
+    labelOffset,
+    legacyTypes,
+    userRated,
+    itemRatings,
+  } = facts as Variants['ratings'];
   const findIds = (name: 'userIds' | 'itemIds') => {
     const ids = tensors.find((tensor) => tensor.name === name);
     return ids && { [name]: { at: ids.at, bytes: ids.shape[0] ?? 0, table: 0 } };
@@ -80,6 +93,8 @@ function extractIds({ facts, tensors }: SavedModelParts['ratings']): Variants['r
     ...(labelOffset !== undefined && { labelOffset }),
     ...(legacyTypes && { legacyTypes }),
     ...texts,
+    userRated,
+    itemRatings,
   };
 }
 

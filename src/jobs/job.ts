@@ -288,6 +288,10 @@ export type RecommendJob = ScoringJob & {
   readonly allUsers?: boolean | undefined;
   /** Instead of users: items to find similar items for. */
   readonly items?: readonly string[] | undefined;
+  /** Items that are left out of every list. */
+  readonly exclude?: readonly string[] | undefined;
+  /** File with the only items that are listed. */
+  readonly filterFile?: string | undefined;
   /** Files with ratings of these users, which replace the users' training ratings. */
   readonly ratings?: readonly string[] | undefined;
   /** Number of recommendations per user or item. */

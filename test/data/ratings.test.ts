@@ -198,7 +198,11 @@ test('a test set uses the ID mapping of the training set', async () => {
         [-1, 0, 4],
         [0, 0, 5],
       ];
-      assert.equal(got.data, found);
+      // An unknown id has a negative number.
+      assert.equal(
+        got.data.map((row) => row.map((cell) => Math.max(-1, cell))),
+        found,
+      );
       assert.match(got.warnings.join(), /1 ratings have a user and 1 an item not in the training/);
       const pairs = await loadPlainRatings(host, [put(host, 'who,what\n7,Solaris\n')], {
         like: facts,

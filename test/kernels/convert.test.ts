@@ -33,7 +33,7 @@ onEveryBuild('i32_shift, i32_rebase, i32_remap, i32_fill and i32_find match plai
     same(lab.i32(shifted, n), less, `shift n=${n}`);
     const rebased = lab.output(x);
     lab.kernels.i32_rebase(n, 5, 30, rebased);
-    const inside = x.map((value) => (value >= 5 && value < 35 ? value - 5 : -1));
+    const inside = x.map((value) => (value >= 5 && value < 35 ? value - 5 : value | (1 << 31)));
     same(lab.i32(rebased, n), inside, `rebase n=${n}`);
     const map = integers(40, 1000, createTestPrng(1));
     const [mapped, mapAt] = [lab.output(x), lab.input(map)];

@@ -73,7 +73,17 @@ onEveryBuild('ids: integer IDs are detected and keep their numeric order', (lab)
     lab.kernels.ids_values(made.table, 5, 8);
     const wanted = lines.map((line) => (/^\d+$/.test(line) ? Number(line) - 5 : -1));
     const inside = wanted.map((number) => (number >= 0 && number < 8 ? number : -1));
-    assert.equal([...lab.i32(numbers, lines.length)], inside, lines.join());
+    const found = [...lab.i32(numbers, lines.length)];
+    assert.equal(
+      found.map((number) => Math.max(-1, number)),
+      inside,
+      lines.join(),
+    );
+    // Unknown ids stay distinct.
+    assert.is(
+      new Set(found).size,
+      new Set(lines.map((line) => (/^\d+$/.test(line) ? Number(line) : line))).size,
+    );
     lab.check(lines.join());
   }
 });
@@ -144,6 +154,7 @@ function parse(lab: Lab, text: string, [delimiter, fields, user, item, rating]: 
     u,
     i,
     x,
+    0,
     0,
     0,
   );

@@ -4,6 +4,12 @@ import { allClose, floats, onEveryBuild, createTestPrng } from '../helpers/lab.t
 
 const gladly = (v: number) => 0.5 + v / (1 + 2 * Math.abs(v));
 
+/** The weight of a rating in a lane of a user's row. */
+function weigh(v: number, slope: number, lane: number): number {
+  const weight = Math.min(gladly(v), Math.max(-0.05, 1 + slope * v));
+  return lane === 0 ? Math.abs(weight) : weight;
+}
+
 /** User u has rated u + 1 items. */
 const createLists = (users: number, items: number) =>
   Array.from({ length: users }, (_, u) =>
@@ -20,7 +26,12 @@ onEveryBuild('mf_choice_users and mf_choice_items sum over rating lists of every
   const all = own.flat();
   const [scale, base] = [0.5, -1];
   const computeX = ({ k }: { readonly k: number }) => gladly(scale * k + base);
-  for (const lanes of [4, 12]) {
+  for (const [lanes, slope] of [
+    [4, 0],
+    [12, 0],
+    [4, 1.1],
+    [12, 3],
+  ] as const) {
     for (const isCoded of [false, true]) {
       lab.reset();
       const values = isCoded
@@ -38,14 +49,15 @@ onEveryBuild('mf_choice_users and mf_choice_items sum over rating lists of every
       own.slice(0, sampled).forEach((list, u) =>
         list.forEach((one) => {
           for (let l = 0; l < lanes; l++) {
-            ofUsers[u * lanes + l]! += computeX(one) * q[one.item * lanes + l]!;
+            ofUsers[u * lanes + l]! +=
+              weigh(scale * one.k + base, slope, l) * q[one.item * lanes + l]!;
             ofItems[one.item * lanes + l]! += computeX(one) * p[u * lanes + l]!;
           }
         }),
       );
       const [userRows, itemRows] = [lab.output(p), lab.output(q)];
       const before = lab.input(q);
-      lab.kernels.mf_choice_users(...sizes, ...places, userRows, before, code);
+      lab.kernels.mf_choice_users(...sizes, ...places, userRows, before, code, slope);
       allClose(lab.f32(userRows, users * lanes), [...ofUsers], 1e-5, `users, ${lanes} lanes`);
       lab.kernels.mf_choice_items(...sizes, ...places, lab.input(p), itemRows, code);
       allClose(lab.f32(itemRows, items * lanes), [...ofItems], 1e-5, `items, ${lanes} lanes`);
@@ -61,11 +73,11 @@ onEveryBuild('mf_choice_rows and mf_choice_scores match their float64 formulas',
   const all = own.flat();
   // Factors are shorter than 1.
   const q = floats(items * lanes, prng).map((value) => 0.3 * Math.tanh(value));
-  const [middle, unit] = [2.25, 1.5];
+  const [middle, unit, slope] = [2.25, 1.5, 1.2];
   const wanted = own.flatMap((list) =>
     Array.from({ length: lanes }, (_, l) =>
       list.reduce((sum, { item, k }) => {
-        return sum + gladly((k - middle) / unit) * q[item * lanes + l]!;
+        return sum + weigh((k - middle) / unit, slope, l) * q[item * lanes + l]!;
       }, 0),
     ),
   );
@@ -78,7 +90,7 @@ onEveryBuild('mf_choice_rows and mf_choice_scores match their float64 formulas',
   for (const areScores of [0, 1]) {
     if (areScores) lab.kernels.mf_choice_scores(items, lanes * 4, rows);
     const out = lab.output(users * lanes * 4);
-    lab.kernels.mf_choice_rows(users, lanes * 4, middle, unit, areScores, line, out, rows);
+    lab.kernels.mf_choice_rows(users, lanes * 4, middle, unit, areScores, line, out, rows, slope);
     allClose(lab.f32(out, users * lanes), wanted, 1e-5, `scores: ${areScores}`);
   }
   const scores = Array.from(q, (value, at) => {

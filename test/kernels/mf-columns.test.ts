@@ -270,4 +270,29 @@ onEveryBuild('mf_rows_error computes errors and norms of packed rows in f64', (l
   }
 });
 
+onEveryBuild('mf_merge_rows adds up the values of equal ids within each row', (lab) => {
+  for (const seed of [1, 2, 3]) {
+    lab.reset();
+    const prng = createTestPrng(seed);
+    const rows = Array.from(integers(9, 12, prng), (length) => [...integers(length, others, prng)]);
+    const flatten = (lists: readonly (readonly number[])[]) => {
+      let end = 0;
+      return [[0, ...lists.map((list) => (end += list.length))], lists.flat()] as const;
+    };
+    const [starts, ids] = flatten(rows).map((cells) => lab.output(Int32Array.from(cells)));
+    const values = lab.output(Float32Array.from(rows.flat(), (id) => id - 2));
+    // What an earlier call has left in the scratch does not matter.
+    const scratch = lab.output(integers(others, 20, prng));
+    const count = lab.kernels.mf_merge_rows(rows.length, starts!, ids!, values, scratch);
+    lab.check('merge');
+    const distinct = rows.map((row) => [...new Set(row)]);
+    same(lab.i32(starts!, rows.length + 1), flatten(distinct)[0], 'starts');
+    same(lab.i32(ids!, count), distinct.flat(), 'ids');
+    const sums = distinct.flatMap((row, r) =>
+      row.map((id) => sum(rows[r]!.filter((other) => other === id).map(() => id - 2))),
+    );
+    same(lab.f32(values, count), sums, 'values');
+  }
+});
+
 test.run();

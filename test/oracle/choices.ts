@@ -32,9 +32,13 @@ export function choiceScores({ users, items, rank }: Shape, ratings: readonly Tr
   const mean = ratings.reduce((sum, [, , r]) => sum + r, 0) / ratings.length;
   const squares = ratings.reduce((sum, [, , r]) => sum + (r - mean) ** 2, 0) / ratings.length;
   const x = Array.from({ length: users }, () => new Array<number>(items).fill(0));
+  const y = x.map((row) => [...row]);
+  const lowest = Math.min(...ratings.map(([, , r]) => r));
+  const unit = Math.min(Math.sqrt(squares), (0.4 * (mean - lowest)) / 1.05);
   for (const [user, item, rating] of ratings) {
     const v = (rating - mean) / (Math.sqrt(squares) || 1);
     x[user]![item] = 0.5 + v / (1 + 2 * Math.abs(v));
+    y[user]![item] = Math.min(x[user]![item], Math.max(-0.05, 1 + (rating - mean) / unit));
   }
   const moments = Array.from({ length: items }, (_, i) =>
     Array.from({ length: items }, (__, j) => x.reduce((sum, row) => sum + row[i]! * row[j]!, 0)),
@@ -44,8 +48,10 @@ export function choiceScores({ users, items, rank }: Shape, ratings: readonly Tr
   const rows = moments.map((_, i) =>
     found.slice(0, rank).map(({ value, vector }) => vector[i]! * Math.sqrt(1 - noise / value)),
   );
-  return x.map((row) => {
-    const own = rows[0]!.map((_, k) => row.reduce((sum, cell, j) => sum + cell * rows[j]![k]!, 0));
+  return y.map((row) => {
+    const own = rows[0]!.map((_, k) =>
+      row.reduce((sum, cell, j) => sum + (k === 0 ? Math.abs(cell) : cell) * rows[j]![k]!, 0),
+    );
     return rows.map((a) => dot(own, a) / (1 - dot(a, a)));
   });
 }

@@ -54,9 +54,14 @@ import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, runToCompletion } from '../../base/steps.ts';
 import { isShort } from './inputs/row-list.ts';
 import { upTo } from '../../base/lists.ts';
-import { optionTypes, requireType } from '../../base/option-types.ts';
 import type { RecommendOptions } from './estimators/mf.ts';
-import { checkCounts, type Recommendation } from './fitted/recommend-all.ts';
+import {
+  checkCounts,
+  listExcludedItems,
+  listIds,
+  listKeys,
+  type Recommendation,
+} from './fitted/recommend-all.ts';
 import type { AnyId } from './inputs/rating-rows.ts';
 import { mapIdsToRows, buildIdLookups } from './inputs/ratings.ts';
 import { withExitStack } from '../../base/exit-stack.ts';
@@ -263,27 +268,20 @@ export class ProgramModel {
    * thread. An unknown user gets the items with the most ratings. @throws ERR_CONFIG for any other program
    */
   async recommend(user: AnyId, options: RecommendOptions = {}): Promise<Recommendation[]> {
-    const keys = { top: true, exclude: true, minRatings: true, signal: true } as const;
-    const {
-      top = 10,
-      exclude = [],
-      minRatings = 1,
-      signal,
-    } = resolveOptions('recommend', options, keys);
+    const { top = 10, minRatings = 1, signal } = resolveOptions('recommend', options, listKeys);
     checkCounts({ top, minRatings });
-    requireType('exclude', exclude, optionTypes.iterable);
     const { model } = this.#runnable;
     if (model.recommend === undefined)
       throw new SystemError(
         'ERR_CONFIG',
         'recommend needs a program of ratings that has a predict',
       );
-    const excluded = [...exclude];
+    const given = { ...options, exclude: listIds(options.exclude) };
     const { users, items } = (this.#idMaps ??= readIdMaps(this.#fitted));
     await runCooperatively(buildIdLookups(this.#idMaps), signal);
     const [row = -1] = mapIdsToRows([user], users, 'user');
-    const known = mapIdsToRows(excluded, items, 'exclude').filter((item) => item >= 0);
-    const request = { users: [{ user: row, known }], top, leastRatings: minRatings };
+    const excluded = await listExcludedItems(items, given);
+    const request = { users: [{ user: row, known: [] }], top, leastRatings: minRatings, excluded };
     // Threads would load the program again for each call, which takes far longer than one user's list.
     const call = { input: { data: [] }, signal, here: true };
     const [list] = await this.#withModel(call, (session, trained) =>

@@ -52,7 +52,7 @@ function allocateIdMap(session: Session, table: number): number {
 const remapColumns = (session: Session, columns: readonly IdColumn[], map: number) =>
   session.steps(columns.map(({ n, at }) => ({ op: 'i32_remap', n, map, from: at, to: at })));
 
-/** Replaces each table entry in `columns` by its integer id minus `base`, or by −1 if the id is unknown. */
+/** Replaces each table entry in `columns` by its integer id minus `base`, or by a negative number if the id is unknown. */
 export async function remapToIntegers(
   session: Session,
   table: number,

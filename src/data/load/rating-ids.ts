@@ -1,5 +1,11 @@
 // Parses files of ratings, and turns the ids of users and items into indices from 0. Integer ids in a narrow range are
 // shifted; other ids are numbered by a hash table (ids.ts).
+import { promisify } from 'node:util';
+import { inflate } from 'node:zlib';
+import { allReduceBits } from '../../base/collective.ts';
+import type { Ratings } from '../../engine/dataset/dataset.ts';
+import { allocateRatingReader } from '../../engine/dataset/rows/rating-reader.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
 import { toFault } from '../../base/errors.ts';
 import type { Message } from '../../base/message.ts';
 import { maxBy, sumBy } from '../../base/lists.ts';
@@ -117,21 +123,49 @@ export async function sampleRatings(session: Session, probes: Probes, options: R
   return sizes;
 }
 
-/** A warning about ids that the training data does not have. */
-export async function unknownIdWarnings(
-  session: Session,
-  { pieces }: ParsedFiles,
-  { like, values }: RatingsOptions,
-) {
+/** Not 0 for each id of the training data that has ratings. Undefined if all have, as texts do, or if that is not known. */
+async function markRated(session: Session, { like, training }: RatingsOptions, side: Side) {
+  const { arena, world, comm } = session;
+  if (like![`${side}Ids`] !== undefined) return undefined;
+  const packed = side === 'user' ? like!.userRated : like!.itemRatings;
+  if (packed !== undefined) {
+    const bytes = await promisify(inflate)(Buffer.from(packed, 'base64')).catch(() => undefined);
+    return side === 'user' ? bytes : bytes && new Int32Array(new Uint8Array(bytes).buffer);
+  }
+  if (training === undefined || training.seen?.[`${side}s`] === training[`${side}s`])
+    return undefined;
+  const marks = new Uint8Array(training[`${side}s`]);
+  forEachId(arena, training, side, (id) => (marks[id] = 1));
+  if (training.countsByHost !== undefined) await allReduceBits(world, comm, marks);
+  return marks;
+}
+
+function forEachId(arena: Arena, data: Ratings, side: Side, visit: (id: number) => void): void {
+  const mark = arena.mark();
+  const reader = allocateRatingReader(arena, data);
+  for (const block of data.blocks) {
+    const at = reader.read(block, [side])[side] / 4;
+    for (let k = 0; k < block.count; k++) visit(arena.i32[at + k]!);
+  }
+  arena.release(mark);
+}
+
+/** A warning about ids that the training data does not have. An integer between its ids has a row, but may be one. */
+export async function unknownIdWarnings(session: Session, data: Ratings, options: RatingsOptions) {
+  const { like, values } = options;
   if (like === undefined) return [];
-  const count = async (side: Side) => {
-    const ids = listIdColumns(pieces, side);
-    const counts = await session.steps(
-      ids.map(({ n, at }) => ({ op: 'i32_count', n, a: -1, x: at })),
+  const own = { user: 0, item: 0 };
+  for (const side of ['user', 'item'] as const) {
+    const rated = await markRated(session, options, side);
+    forEachId(
+      session.arena,
+      data,
+      side,
+      (id) => (own[side] += Number(id < 0 || rated?.[id] === 0)),
     );
-    return sumBy(await gatherShards(session, sumBy(counts)));
-  };
-  const [users, items] = [await count('user'), await count('item')];
+  }
+  const hosts = await gatherShards(session, own);
+  const [users, items] = [sumBy(hosts, ({ user }) => user), sumBy(hosts, ({ item }) => item)];
   if (users === 0 && items === 0) return [];
   const what = values === 'ignored' ? 'pairs' : 'ratings';
   const unknown = `${what} have a user and ${items} an item not in the training set`;

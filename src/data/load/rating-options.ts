@@ -1,5 +1,5 @@
 // How ratings are read from files.
-import type { RatingNames } from '../../engine/dataset/dataset.ts';
+import type { RatingNames, Ratings } from '../../engine/dataset/dataset.ts';
 import type { FileFormatOptions } from '../probe/shapes.ts';
 import type { SizePreview } from './size-preview.ts';
 import type { SpillPolicy } from './spill-policy.ts';
@@ -10,7 +10,7 @@ export { findUserAndItem } from '../probe/roles.ts';
 
 export type RatingsOptions = LoadOptions &
   FileFormatOptions & {
-    /** Names or indices of the columns. By default they are detected by name or position. */
+    /** Names or indices of the columns. By default they are detected by name or position. With `time`, the ratings keep their times. */
     readonly columns?: RatingNames | undefined;
     /** Use of the values: required (default), optional (1 if absent), or ignored (all 1). */
     readonly values?: 'needed' | 'optional' | 'ignored' | undefined;
@@ -25,8 +25,12 @@ export type RatingsOptions = LoadOptions &
     readonly repeated?: 'sum' | 'latest' | undefined;
     /** Cell values that mean "not rated". By default they are detected, in tables with one column per item. */
     readonly unknown?: readonly string[] | undefined;
-    /** The users and items of the training set. Other ids get index −1. */
+    /** How to read a time such as 04/03/2001. By default it is detected. */
+    readonly dayFirst?: boolean | undefined;
+    /** The users and items of the training set. Any other id gets a negative number of its own. */
     readonly like?: Preprocessing<'ratings'> | undefined;
+    /** The training set of `like`, if it is loaded. */
+    readonly training?: Ratings | undefined;
     /** With `like`: the ratings are the batch of a warm start. Their new users and items are appended. */
     readonly extend?: boolean | undefined;
     /** Subtracted from the ratings. Default: that of `like`; without it, one is fitted if `repeated` is 'latest'. */

@@ -11,6 +11,7 @@ import type { RatingsOptions } from './rating-options.ts';
 import { collectKnownTexts } from '../table/codes.ts';
 import type { RatingFields, TextIdRules } from '../parse/rules.ts';
 import { createIdTable, type IdMapping } from './ids.ts';
+import { DAY_FIRST, MONTH_FIRST } from '../../engine/memory/bindings/parse/dates.ts';
 import { createMtxPlan } from './coordinates.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 import { findSourceLine } from '../convert/record-lines.ts';
@@ -61,6 +62,7 @@ function locateFields(probe: Probe, options: RatingsOptions): RatingFields {
     valueField: findRatingField(probe, options),
     valueOffset: options.labelOffset ?? 0,
     timeField: -1,
+    barredForms: 0,
     lenient: false,
     marks: 0,
     markTexts: marks.map(([text]) => text),
@@ -98,7 +100,7 @@ export async function createTextIdPlans(
   options: RatingsOptions,
   timed: boolean,
 ) {
-  const { like, everyLine } = options;
+  const { like, everyLine, dayFirst } = options;
   const users = await createIdTable(session, like && selectIdMapping(like, 'user'));
   const items = await createIdTable(session, like && selectIdMapping(like, 'item'));
   const plans: FilePlan[] = [];
@@ -112,6 +114,7 @@ export async function createTextIdPlans(
       comment: file.format === 'mtx' ? '%'.charCodeAt(0) : 0,
       ...locateFields(probe, options),
       timeField: timed ? time : -1,
+      ...(dayFirst !== undefined && { barredForms: dayFirst ? MONTH_FIRST : DAY_FIRST }),
       lenient: everyLine !== true && file === probe,
       marks: texts.length === 0 ? 0 : await session.ask(known),
       users,

@@ -125,12 +125,12 @@ export function internIdCells(batch: StagedBatch, field: number, ids: Int32Array
   return table;
 }
 
-type ValueRules = Pick<RatingFields, 'marks' | 'valueOffset'>;
+type ValueRules = Pick<RatingFields, 'marks' | 'valueOffset' | 'barredForms'>;
 
 /** Returns a function that parses a string such as `4/5` or a date, with the kernel of text files. */
 function createStringParser(
   { thread, allocate }: StagedBatch,
-  { marks, valueOffset }: ValueRules,
+  { marks, valueOffset, barredForms }: ValueRules,
   isTime: boolean,
 ) {
   const { arena, bytes, scratch, state } = thread;
@@ -145,7 +145,7 @@ function createStringParser(
   };
   const format = { delimiter: COMMA, comment: 0, fields: 3, lenient: 0, marks, valueOffset };
   const output = { rowsMax: 1, users: table, items: table, user: id, item: id, value, times };
-  const args = { ...roles, ...format, ...output, state, text, end: text };
+  const args = { ...roles, ...format, ...output, barredForms, state, text, end: text };
   return (cell: string): ParsedEntry => {
     args.end = text + bytes.write(`0,0,${formatCsvRow([cell])}\n`, text - scratch);
     const error = callParseKernel(thread, 'parse_named_ratings', args);

@@ -2,7 +2,6 @@
 // out of a block for the hosts of their users, and applies the merges of these hosts to the block.
 import type { RatingBlock } from '../../engine/dataset/dataset.ts';
 import {
-  baseColumns,
   columnBytes,
   createRatingBlock,
   createRatingReader,
@@ -61,16 +60,19 @@ export function updateRatings(thread: LoaderThread, task: UpdateTask): BlockStat
   const { block, owners, rank, merged } = task;
   const { allocate, allocateBlock, createReader, describe } = openScratch(thread, task);
   const reader = createReader(block);
-  const routed = allocateBlock(block.count, baseColumns);
+  const columns = listColumns(block);
+  const routed = allocateBlock(block.count, columns);
   const ranges = allocate(merged.length * 8);
   let first = 0;
   merged.forEach((segment, host) => {
-    const read = reader.read(segment);
-    for (const name of baseColumns)
-      arena.copy(routed[name] + first * 4, read[name], read.count * 4);
+    const read = reader.read(segment, columns);
+    for (const name of columns) {
+      const bytes = columnBytes[name];
+      arena.copy(routed[name]! + first * bytes, read[name]!, read.count * bytes);
+    }
     u32.set([first, (first += read.count)], ranges / 4 + 2 * host);
   });
-  const read = reader.read(block);
+  const read = reader.read(block, columns);
   const line = describe(read);
   kernels.pairs_update(line, owners, rank, ranges, describe(routed));
   const stats = measureBlock(thread, line, allocate(16));

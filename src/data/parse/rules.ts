@@ -72,6 +72,8 @@ export type RatingFields = Pick<RatingsShape, 'fields'> & {
   readonly valueOffset: number;
   /** −1: times are not kept. */
   readonly timeField: number;
+  /** The bits of the forms of dates that a time cannot have. */
+  readonly barredForms: number;
   /** Lines that cannot be read are left out and counted. */
   readonly lenient: boolean;
   /** Address of a table of texts that mean a rating or "not rated" (table_know), or 0. */

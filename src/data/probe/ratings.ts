@@ -30,6 +30,7 @@ const TITLES = 4;
 /** Placeholder for `::` in the lines, because a delimiter must be a single character. */
 const COLONS = '\u0001';
 const COMMENT = /^\s*[#%]/;
+const AMBIGUOUS_DATE = /^\s*\d\d?[-/]\d\d?[-/]\d/;
 const INTEGER = /^(0|[1-9]\d{0,9})$/;
 
 const isNumeric = (text: string) => /^[-+]?[\d.,]+$/.test(text);
@@ -182,7 +183,7 @@ function buildRatingsShape(
   }
   const table = { path: head.path, line, columns: fields, names, rows };
   const trainedNames = Object.entries(trainedColumns).filter(([, name]) => names.includes(name));
-  const { columns, notes } = findRoles(table, roles, trainedColumns);
+  const { columns, time, notes } = findRoles(table, roles, trainedColumns);
   const ratings = columns.rating < 0 ? [] : selectColumn(rows, columns.rating);
   const marks = mapRatingTexts(ratings, unknown ?? []);
   const unratedWarnings = unknown !== undefined || task.counts ? [] : warnOfUnratedCode(ratings);
@@ -197,7 +198,12 @@ function buildRatingsShape(
     fields,
     names,
     columns,
-    time: findTimeColumn(table, columns),
+    time: time ?? findTimeColumn(table, columns),
+    ...(time !== undefined && {
+      namedTime: {
+        isAmbiguous: selectColumn(rows, time).some((cell) => AMBIGUOUS_DATE.test(cell)),
+      },
+    }),
     marks,
     notes: [...warnings.map((text) => msg`${head.path}: ${text}`), ...notes],
     plain:

@@ -154,7 +154,7 @@ function formatColumnList(head: TableHead, columns: readonly number[]): string {
 }
 
 /** The requested column. @throws ERR_CONFIG when it does not exist */
-function resolveRequestedColumn(head: TableHead, role: Role, requested: string): number {
+function resolveRequestedColumn(head: TableHead, role: Role | 'time', requested: string): number {
   const { names, columns, path } = head;
   const at = findColumnIndex(
     upTo(columns).map((column) => names[column] ?? ''),
@@ -196,8 +196,11 @@ function narrowRatingColumns(head: TableHead, open: readonly number[]): readonly
   return opinions.length === 1 ? opinions : open;
 }
 
+/** The columns that have a role. A time has one only if it is named. */
+type Assigned = Map<Role | 'time', number>;
+
 /** Assigns roles by column name, then guesses the remaining ones by elimination or by position. */
-function assignByName(head: TableHead, assigned: Map<Role, number>, notes: Message[]): void {
+function assignByName(head: TableHead, assigned: Assigned, notes: Message[]): void {
   const { names, path } = head;
   const taken = () => new Set(assigned.values());
   for (const role of roles) {
@@ -230,7 +233,9 @@ function assignByName(head: TableHead, assigned: Map<Role, number>, notes: Messa
       !auxiliaryNames.test(normalizeColumnName(name)),
   );
   const open = roles.filter((role) => !assigned.has(role));
-  const isUsualOrder = [...assigned].every(([role, column]) => column === roles.indexOf(role));
+  const isUsualOrder = [...assigned].every(
+    ([role, column]) => role === 'time' || column === roles.indexOf(role),
+  );
   const guessed: string[] = [];
   const guess = (role: Role, column: number) => {
     assigned.set(role, column);
@@ -282,7 +287,7 @@ function mayHoldRatings(head: TableHead, column: number): boolean {
  * Assigns the remaining roles to free columns in the usual order: user, item, rating. Columns that cannot be ratings,
  * such as an item's title or an action, are skipped for the rating.
  */
-function assignByPosition(head: TableHead, assigned: Map<Role, number>): void {
+function assignByPosition(head: TableHead, assigned: Assigned): void {
   for (const role of roles) {
     if (assigned.has(role)) continue;
     const taken = new Set(assigned.values());
@@ -302,17 +307,27 @@ export function findRoles(
   head: TableHead,
   requestedNames: RatingNames,
   trainedNames: RatingNames = {},
-): { readonly columns: RatingColumns; readonly notes: readonly string[] } {
+): {
+  readonly columns: RatingColumns;
+  readonly time: number | undefined;
+  readonly notes: readonly string[];
+} {
   const { names } = head;
-  const assigned = new Map<Role, number>();
+  const assigned: Assigned = new Map();
   const notes: string[] = [];
-  for (const role of roles) {
+  for (const role of [...roles, 'time'] as const) {
     const requested = requestedNames[role];
     if (requested !== undefined) assigned.set(role, resolveRequestedColumn(head, role, requested));
   }
-  for (const role of roles) {
+  for (const role of [...roles, 'time'] as const) {
     const before = trainedNames[role];
-    const known = before === undefined ? -1 : names.indexOf(before);
+    // Without a header, the usual order would take a time for a rating.
+    const known =
+      before === undefined
+        ? -1
+        : (role === 'time' && names.length === 0 ? upTo(head.columns).map(String) : names).indexOf(
+            before,
+          );
     const isFree = known >= 0 && ![...assigned.values()].includes(known);
     if (!assigned.has(role) && isFree) assigned.set(role, known);
   }
@@ -327,5 +342,11 @@ export function findRoles(
     const rule = msg`--user, --item and --rating must name different columns`;
     throw new SystemError('ERR_CONFIG', msg`${rule}, got ${user}, ${item}, ${rating}`);
   }
-  return { columns: { user, item, rating }, notes };
+  const time = assigned.get('time');
+  if ([user, item, rating].includes(time!))
+    throw new SystemError(
+      'ERR_CONFIG',
+      msg`--time must not name the column of the user, item or rating`,
+    );
+  return { columns: { user, item, rating }, time, notes };
 }

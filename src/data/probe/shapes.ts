@@ -130,6 +130,8 @@ export type RatingsShape = {
   readonly columns: RatingColumns;
   /** Field with the time of a rating; −1: none. */
   readonly time: number;
+  /** Set if an option or the training data names that field. `isAmbiguous`: it has dates such as 04/03/2001. */
+  readonly namedTime?: { readonly isAmbiguous: boolean };
   /** Maps special texts of the rating field to values: words such as "like", and codes for "not rated". */
   readonly marks: readonly RatingText[];
   /** Warnings about guesses that could be wrong. */

@@ -285,7 +285,7 @@ export function createFileOnlySamples(files: readonly string[]): Samples {
   return { ...sampleDefaults, labels: 'none', storage: 'f32', ...none, files };
 }
 
-/** user: count × i32, item: count × i32, both 0-based; value: count × f32. */
+/** user: count × i32, item: count × i32, both 0-based, or negative for an id that a model lacks; value: count × f32. */
 export type RatingBlock = {
   readonly count: number;
   readonly user: number;
@@ -300,6 +300,7 @@ export type RatingNames = {
   readonly user?: string;
   readonly item?: string;
   readonly rating?: string;
+  readonly time?: string;
 };
 
 /** Ids other than small integers: UTF-8 strings in index order, each followed by a line feed. */
@@ -348,6 +349,8 @@ export type Ratings = {
   readonly maximum: number;
   /** True if the files have pairs of users and items alone: each line counts as 1. */
   readonly areEvents?: boolean;
+  /** True if the blocks have times, dates in days. Implicit feedback may then repeat a pair, and has its returns. */
+  readonly hasTimes?: boolean;
   /** All ratings; with `countsByHost`, only those of this host. */
   readonly blocks: readonly RatingBlock[];
   /**

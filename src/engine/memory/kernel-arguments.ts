@@ -172,6 +172,7 @@ export const kernelArguments = {
   mf_choice_turn: ['n', 'rowBytes', 'rows', 'turn', 'work'],
   mf_choice_scores: ['n', 'rowBytes', 'rows'],
   mf_row_starts: ['rows', 'counts', 'starts', 'cursors'],
+  mf_merge_rows: ['n', 'starts', 'ids', 'values', 'positions'],
   mf_confidence: ['count', 'a', 'values', 'weights'],
   mf_codable: ['count', 'value', 'minimum', 'step'],
   mf_count: ['count', 'user', 'item', 'value', 'n', 'm', 'sums'],

@@ -44,9 +44,11 @@ function hashDataset(session: Session, data: Dataset): DataHash {
     for (const array of ['groups', 'times'] as const)
       if (data[array]) open(array).update(data[array]);
   } else if (data.kind === 'ratings') {
-    for (const block of data.blocks)
+    for (const block of data.blocks) {
       for (const array of ['user', 'item', 'value'] as const)
         add(array, block[array], 4 * block.count);
+      if (data.hasTimes) add('times', block.time!, 8 * block.count);
+    }
   } else {
     for (const block of data.blocks)
       for (const array of ['index', 'count'] as const) add(array, block[array], 4 * block.nonzeros);

@@ -98,7 +98,10 @@ export const formatUnusedTimeWarning = (
 ): Message | undefined =>
   apart?.time &&
   from &&
-  msg`--time gives no test set, because ${warmStartBlocker}; pass later rows with --test FILE`;
+  // A recommender uses the times themselves.
+  !('recency' in from.facts)
+    ? msg`--time gives no test set, because ${warmStartBlocker}; pass later rows with --test FILE`
+    : undefined;
 
 /** Checks before a long training that its evaluation will be possible. @throws ERR_CONFIG */
 export function checkEvaluationPossible(

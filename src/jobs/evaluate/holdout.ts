@@ -166,7 +166,9 @@ export async function measureHoldout(
         const seen = test.kind === 'ratings' ? await take(split.train) : test;
         const ranked = await model.ranking?.(scoring, trained, { data: test, seen, top: 10 });
         const baseline =
-          seen.kind === 'ratings' && (await computeBaselineRmse(scoring, seen, test as Ratings));
+          seen.kind === 'ratings' &&
+          'rmse' in evaluation.metrics &&
+          (await computeBaselineRmse(scoring, seen, test as Ratings));
         return { ...evaluation, metrics: { ...evaluation.metrics, ...baseline, ...ranked } };
       }),
     );

@@ -17,7 +17,8 @@ export const estimatedShare = 0.9;
 
 /** Bytes of the values of all rows (`numbers`), and of their labels and offsets (`others`). */
 export function estimateRowBytes(sizes: SizeEstimate) {
-  if (sizes.kind === 'ratings') return { numbers: 12 * sizes.count, others: 0 };
+  if (sizes.kind === 'ratings')
+    return { numbers: (sizes.hasTimes ? 20 : 12) * sizes.count, others: 0 };
   const { storage, rows, stride, nonzeros } = sizes;
   // Numeric labels are also kept as f64, which go where the values go.
   const exact = sizes.labels === 'number' ? 8 * rows : 0;

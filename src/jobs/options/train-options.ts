@@ -55,7 +55,9 @@ export const splitOptions = {
     }),
     { cv: {} },
   ),
-  time: text('time column: the latest rows become the test set', { placeholder: 'COLUMN' }),
+  time: text('time column: the latest rows become the test set; mf also favors recent events', {
+    placeholder: 'COLUMN',
+  }),
   timeGap: overridable(
     integer('with --time: number of rows before each test period that are not trained on', {
       defaultText: '0',

@@ -88,6 +88,7 @@ export function listUnusedWarnings(
 ): Message[] {
   const unused: Unused<string> = {
     ...(model.readsFiles !== true && unusedForOtherData(model.input)),
+    ...('hasTimes' in data && data.hasTimes === true && { 'day-first': false }),
     ...model.unused?.(options, data),
   };
   const ignored = listWrittenFlags(sources).flatMap((name) => {

@@ -127,7 +127,11 @@ async function readTrainingRatings(
     throw new SystemError('ERR_CONFIG', msg`${rule}; remove it`);
   }
   if (ranking === undefined) {
-    const text = msg`for ranking metrics, pass the training ratings with --exclude-known DATA`;
+    const goal =
+      isImplicit(trained) && !('program' in trained.facts)
+        ? 'to leave out known items'
+        : 'for ranking metrics';
+    const text = msg`${goal}, pass the training ratings with --exclude-known DATA`;
     hooks.onEvent({ kind: 'facts', text });
     return undefined;
   }
@@ -245,8 +249,10 @@ export function evaluateJob(job: EvaluateJob, allHooks: JobHooks): Promise<JobDo
         const evaluation = await evaluateModel(session, model, loaded, data, listeners);
         if (job.page) await writePage(job, job.page, { model: trained.model, report });
         const { top = 10 } = job.ranking ?? {};
+        // Without errors to report, a recommender is ranked with nothing excluded.
+        const isRanked = seen !== undefined || !('rmse' in evaluation.metrics);
         const ranked =
-          seen && (await model.ranking?.(session, trained, { data, seen: seen as never, top }));
+          isRanked && (await model.ranking?.(session, trained, { data, seen: seen as never, top }));
         const metrics = { ...evaluation.metrics, ...ranked };
         const page = job.page && { page: job.page.file };
         return {

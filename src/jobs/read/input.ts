@@ -119,6 +119,10 @@ export type ReadContext = Pick<
 > &
   Pick<CorpusOptions, 'keepsRawWords'> &
   Pick<RatingsOptions, 'values' | 'repeated' | 'keepsEvents' | 'everyLine'> & {
+    /** The column with the times of training ratings. */
+    readonly time?: string | undefined;
+    /** For a test set: its training set, unless that is the batch of a warm start. */
+    readonly training?: Dataset | undefined;
     readonly host: JobHost;
     readonly pool: LoaderPool;
     readonly hooks: JobHooks;
@@ -223,14 +227,17 @@ export async function readRatings(
   paths: readonly string[],
   like?: Preprocessing<'ratings'>,
 ): Promise<Ratings> {
-  const { input, values, repeated } = context;
+  const { input, values, repeated, time, training } = context;
+  const isTraining = like === undefined || context.extend === true;
   const codes = input.table?.missingValues;
   const options = {
     ...context,
     ...createReadOptions(context),
-    columns: input.columns,
+    columns: isTraining && time !== undefined ? { ...input.columns, time } : input.columns,
+    dayFirst: input.table?.dayFirst,
+    training: training?.kind === 'ratings' ? training : undefined,
     unknown: codes && parseMissingCodes(codes),
-    repeated: like === undefined || context.extend === true ? repeated : undefined,
+    repeated: isTraining ? repeated : undefined,
     like,
   };
   const { loadRatings } = await import('../../data/load-ratings.ts');
@@ -338,7 +345,11 @@ async function readPair<Like extends object, T extends Dataset & Like>(
   const train = await read({ ...context, ...batch }, data, saved);
   if (test.length === 0) return { data: train, test: undefined };
   const spillPolicy = context.testSpillPolicy?.(train);
-  const compared = { ...toTestContext(context), ...(spillPolicy && { spillPolicy }) };
+  const compared = {
+    ...toTestContext(context),
+    ...(spillPolicy && { spillPolicy }),
+    ...(!saved && { training: train }),
+  };
   try {
     return { data: train, test: await read(compared, test, train) };
   } catch (thrown) {

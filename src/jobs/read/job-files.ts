@@ -64,6 +64,8 @@ export function mapJobPaths<J extends Job>(
     ...('ratings' in job && job.ratings && { ratings: list(job.ratings) }),
     ...('usersFile' in job &&
       job.usersFile !== undefined && { usersFile: rename(job.usersFile, 'users') }),
+    ...('filterFile' in job &&
+      job.filterFile !== undefined && { filterFile: rename(job.filterFile, 'filter') }),
     ...('ranking' in job &&
       job.ranking && { ranking: { ...job.ranking, seen: list(job.ranking.seen) } }),
     ...('input' in job && { input: mapInputPaths(job.input, rename) }),

@@ -87,6 +87,8 @@ type ReadRequest = Pick<ReadContext, 'partitionRule' | 'preview' | 'profiles'> &
 
 /** Adds the times of --time, whose column need not be a feature. */
 async function addJobTimes(context: ReadContext, data: Dataset, job: TrainJob): Promise<Dataset> {
+  // Ratings are read with their times.
+  if (data.kind === 'ratings') return data;
   const { time } = job.apart ?? {};
   const column = time === undefined ? undefined : findDroppedColumn(data, time);
   if (column === undefined || data.kind !== 'samples') return addTimes(context.host, data, time);
@@ -142,6 +144,7 @@ export async function readTrainingData(
         createTestSpillPolicy({ ...request, model, host }, train),
     }),
     ...selectPairOptions(model, job),
+    time: apart?.time,
   };
   const datasets = await withLoaders(
     host,

@@ -6,6 +6,7 @@ import { msg } from '../../base/message.ts';
 import { isFolderPath } from '../../base/files/folder-path.ts';
 import { hostPartitionRange } from '../../base/world.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
+import type { RecommendRequest } from '../../models/core/model.ts';
 import { countBatchUsers } from '../../models/core/predict/recommend-batches.ts';
 import {
   applyAlone,
@@ -22,10 +23,12 @@ import { recommendsByRows } from '../apply/saved-model.ts';
 import { createLastBatch, layOutLists, type ListBatch, type RankedList } from './format.ts';
 import { parseOutputName } from '../../base/files/output-formats.ts';
 import { openTableWriter, withTableWriter, type ByteSink } from '../writers/table-writer.ts';
-import { findIds, readUsers, resolveIds, type Side } from './users.ts';
+import { findIds, readExcludedItems, readUsers, resolveIds, type Side } from './users.ts';
 import { pickRowCounts } from '../../base/row-counts.ts';
 import { checkPredicts } from '../predict/predict.ts';
 
+/** Which items, and how many, a list may have. */
+type ListRules = Omit<RecommendRequest, 'users'>;
 type WriteBatch = (batch: ListBatch) => Promise<void>;
 
 function describeItems({ trained }: AppliedModel): Side {
@@ -47,7 +50,7 @@ function createBatch(applied: AppliedModel, lists: readonly RankedList[]): ListB
 /** The items most similar to each of `ids`. @throws ERR_CONFIG for an id that is not in the training data */
 async function findSimilarItems(
   ids: readonly string[],
-  { top, leastRatings }: RecommendJob,
+  rules: ListRules,
   applied: AppliedModel,
 ): Promise<ListBatch> {
   const { host, session, trained, model } = applied;
@@ -65,7 +68,7 @@ async function findSimilarItems(
     const rule = msg`--item must be an item in the training set`;
     throw new SystemError('ERR_CONFIG', msg`${rule}, got ${JSON.stringify(missing)}`);
   }
-  const neighbours = await model.itemsAlike(session, trained, { items, top, leastRatings });
+  const neighbours = await model.itemsAlike(session, trained, { items, ...rules });
   return createBatch(
     applied,
     neighbours.map((similar, i) => ({ of: { like: ids[i]! }, items: similar })),
@@ -77,18 +80,17 @@ const namedUnknownUsers = 5;
 
 /** Writes the best items of each user. A batch is computed while the one before it is written. */
 async function recommendForUsers(
-  job: RecommendJob,
+  rules: ListRules,
   applied: AppliedModel,
   { ids, describe, write }: Awaited<ReturnType<typeof readUsers>> & { readonly write: WriteBatch },
 ): Promise<void> {
   const { host, session, trained, model } = applied;
-  const { top, leastRatings } = job;
-  const size = countBatchUsers(top);
+  const size = countBatchUsers(rules.top);
   const unknown: string[] = [];
   const computeBatch = async (first: number) => {
     const mark = host.arena.mark();
     const users = ids.slice(first, first + size).map((_, i) => describe(first + i));
-    const results = await model.recommend!(session, trained, { top, leastRatings, users });
+    const results = await model.recommend!(session, trained, { ...rules, users });
     const lists = results.map(({ known, items }, i) => ({
       of: { user: ids[first + i]!, known },
       items,
@@ -116,9 +118,11 @@ async function recommendForUsers(
 
 /** Reads the job's input, on all hosts. `writeLists` computes and writes this host's lists. */
 async function prepareLists(job: RecommendJob, applied: AppliedModel, hooks: JobHooks) {
-  const { items = [] } = job;
+  const { items = [], top, leastRatings } = job;
+  const excluded = await readExcludedItems(job, applied, describeItems(applied));
+  const rules = { top, leastRatings, excluded };
   if (items.length > 0) {
-    const batch = await findSimilarItems(items, job, applied);
+    const batch = await findSimilarItems(items, rules, applied);
     return { writeLists: (write: WriteBatch) => write(batch), counted: undefined };
   }
   const { world } = applied.session;
@@ -129,7 +133,7 @@ async function prepareLists(job: RecommendJob, applied: AppliedModel, hooks: Job
     describe: (at: number) => all.describe(first + at),
   };
   const writeLists = (write: WriteBatch) =>
-    applyAlone(applied, (alone) => recommendForUsers(job, alone, { ...own, write }));
+    applyAlone(applied, (alone) => recommendForUsers(rules, alone, { ...own, write }));
   return { writeLists, counted: pickRowCounts(all) };
 }
 

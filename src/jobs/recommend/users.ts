@@ -1,7 +1,8 @@
-// The input of the recommend job: its users, the items that they know, and their new ratings.
+// The input of the recommend job: its users, the items that they know, their new ratings, and the items that nobody gets.
+import { upTo } from '../../base/lists.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { allocateIds, lookUpIds, readIdTexts } from '../../data/load/ids.ts';
-import { readUserList } from '../../data/load-ratings.ts';
+import { readIdList } from '../../data/load-ratings.ts';
 import type { LoaderPool } from '../../data/loader-pool.ts';
 import { extractPreprocessing, type Preprocessing } from '../../data/preprocessing.ts';
 import type { IdTexts, RatingBlock } from '../../engine/dataset/dataset.ts';
@@ -62,7 +63,7 @@ export function resolveIds(
 async function withUserBlocks<T>(
   { hooks, job, ids, preprocessing, counts, ...context }: RatingsContext,
   { paths, values }: { readonly paths: readonly string[]; readonly values: 'ignored' | 'optional' },
-  use: (listBlocks: () => Iterable<RatingBlock>, areEvents: boolean) => Promise<T>,
+  use: (listBlocks: () => Iterable<RatingBlock>) => Promise<T>,
 ): Promise<T> {
   const { arena } = context.host;
   // Passes on only loading progress: notes about other users' ratings do not matter here.
@@ -81,28 +82,26 @@ async function withUserBlocks<T>(
     function* listBlocks() {
       for (const block of ratings.blocks) yield reader.read(block);
     }
-    return use(listBlocks, ratings.areEvents === true);
+    return use(listBlocks);
   });
 }
 
 /** New ratings by the position of their user. They replace the user's training ratings. */
 async function readUserRatings(
   context: RatingsContext,
-): Promise<ReadonlyMap<number, ReadonlyMap<number, number>>> {
+): Promise<ReadonlyMap<number, readonly UserRating[]>> {
   const { job, ids, hooks, host } = context;
-  const byUser = new Map<number, Map<number, number>>();
+  const byUser = new Map<number, UserRating[]>();
   const { ratings: paths = [] } = job;
   if (paths.length === 0) return byUser;
   const { i32, f32 } = host.arena;
-  await withUserBlocks(context, { paths, values: 'optional' }, (listBlocks, areEvents) => {
+  await withUserBlocks(context, { paths, values: 'optional' }, (listBlocks) => {
     for (const { count, user, item, value } of listBlocks()) {
       for (let k = 0; k < count; k++) {
         const [u, i] = [i32[user / 4 + k]!, i32[item / 4 + k]!];
         if (u < 0 || i < 0) continue;
-        if (!byUser.has(u)) byUser.set(u, new Map());
-        // Events add up; of ratings, the last one counts.
-        const rated = byUser.get(u)!;
-        rated.set(i, f32[value / 4 + k]! + (areEvents ? (rated.get(i) ?? 0) : 0));
+        if (!byUser.has(u)) byUser.set(u, []);
+        byUser.get(u)!.push({ item: i, rating: f32[value / 4 + k]! });
       }
     }
     return Promise.resolve();
@@ -149,15 +148,40 @@ async function listUsers(
     const rows = await model.listUsers!(session, trained);
     return { ids: Array.from(rows, resolveIds(host, side, rows)), rows };
   }
-  const isUser = async (id: string) => (await findIds(host, pool, [id], side))[0]! >= 0;
+  const isKnown = async (id: string) => (await findIds(host, pool, [id], side))[0]! >= 0;
   const { usersFile } = job;
   const encoding = job.input.opening?.encoding;
   const listed =
     usersFile === undefined
       ? []
-      : await readUserList(usersFile, { arena: host.arena, pool }, { isUser, signal, encoding });
+      : await readIdList(
+          usersFile,
+          { arena: host.arena, pool },
+          { side: 'user', isKnown, signal, encoding },
+        );
   const ids = [...new Set([...job.users, ...listed])];
   return { ids, rows: await findIds(host, pool, ids, side) };
+}
+
+/** The items of --exclude, and those that the file of --filter lacks. */
+export async function readExcludedItems(
+  { exclude = [], filterFile, input }: RecommendJob,
+  { host, session: { signal } }: AppliedModel,
+  side: Side,
+): Promise<number[]> {
+  if (exclude.length === 0 && filterFile === undefined) return [];
+  const read = async (pool: LoaderPool) => {
+    const find = (ids: readonly string[]) => findIds(host, pool, ids, side);
+    const excluded = (await find(exclude)).filter((item) => item >= 0);
+    if (filterFile === undefined) return excluded;
+    const isKnown = async (id: string) => (await find([id]))[0]! >= 0;
+    const options = { side: 'item', isKnown, signal, encoding: input.opening?.encoding } as const;
+    const allowed = new Set(
+      await find(await readIdList(filterFile, { arena: host.arena, pool }, options)),
+    );
+    return [...excluded, ...upTo(side.size).filter((item) => !allowed.has(item))];
+  };
+  return withLoaders(host, read, []);
 }
 
 /** Reads the job's files. `describe` returns the request for the user at a position of `ids`. */
@@ -181,10 +205,7 @@ export function readUsers(job: RecommendJob, applied: AppliedModel, hooks: JobHo
     const describe = (position: number): RecommendRequest['users'][number] => ({
       user: rows[position]!,
       known: known?.(position) ?? [],
-      ratings: Array.from(rated.get(position) ?? [], ([item, rating]): UserRating => ({
-        item,
-        rating,
-      })),
+      ratings: rated.get(position) ?? [],
     });
     return { ids, describe, ...(counts.length > 0 && { rowCounts: sumRowCounts(counts) }) };
   };

@@ -10,19 +10,11 @@ import type { Model, RecommendRequest, Session, TrainedModel } from '../core/mod
 import type { IdFacts } from '../core/model/facts.ts';
 import { loadItemCounts, packCounts, packRatedUsers } from '../factors/mf/counts.ts';
 import { unpackRatedUsers, type CountFacts } from '../factors/mf/counts.ts';
-import { selectRankedUsers } from '../factors/mf/evaluate-ranking.ts';
-import { addListScores, likedThreshold, minRankedUsers } from '../factors/mf/ranking.ts';
-import {
-  comparePopularity,
-  rankCells,
-  rankingMetrics,
-  sortByPopularity,
-} from '../factors/mf/ranking.ts';
+import { listPopular } from '../factors/mf/evaluate-ranking.ts';
+import { likedThreshold, measureRanking, selectUnseen } from '../factors/mf/ranking.ts';
+import { minRankedUsers, sampleTestUsers } from '../factors/mf/test-users.ts';
 import { loadTensor } from '../store/on-disk-rows.ts';
 import { readTopItems, type TopItemsOptions } from './top-items.ts';
-import { sortListInSteps, type Steps } from '../../base/steps.ts';
-import { copyIndices } from '../../base/lists.ts';
-import { filterRowsInSteps } from '../splits/attributes.ts';
 
 type Facts = IdFacts & CountFacts & { readonly meanRating: number };
 
@@ -64,27 +56,16 @@ async function loadItemTables({ host, signal }: Session, { facts, tensors }: Tra
   return loaded;
 }
 
-/** The items with at least `least` ratings, by popularity. */
-function* listPopular(counts: Int32Array, least: number): Steps<Int32Array> {
-  const items = yield* filterRowsInSteps(counts.length, (item) => counts[item]! >= least);
-  return new Int32Array(yield* sortListInSteps(copyIndices(items), comparePopularity(counts)));
-}
-
-function selectUnseen(popular: Int32Array, known: ArrayLike<number>, top: number): number[] {
-  const excluded = new Set(Array.from(known));
-  const head = Array.from(popular.subarray(0, top + excluded.size));
-  return head.filter((item) => !excluded.has(item)).slice(0, top);
-}
-
 export function createRecommender(run: RunTopItems) {
   async function recommend(session: Session, trained: TrainedModel, request: RecommendRequest) {
-    const { users, leastRatings } = request;
+    const { users, leastRatings, excluded = [] } = request;
     if (users.some(({ ratings = [] }) => ratings.length > 0)) {
       const rule = msg`--ratings is not supported: a custom algorithm scores only the users that it was trained on`;
       throw new SystemError('ERR_CONFIG', msg`${rule}\ntrain on the new ratings with --warm-start`);
     }
     const { arena } = session.host;
     const counts = await readCounts(session, trained);
+    for (let i = 0; i < excluded.length; i++) counts.item[excluded[i]!] = 0;
     const popular = await runCooperatively(listPopular(counts.item, leastRatings), session.signal);
     const top = Math.max(1, Math.min(request.top, popular.length));
     const toList = (items: ArrayLike<number>) => ({
@@ -113,28 +94,20 @@ export function createRecommender(run: RunTopItems) {
       return new Int32Array(isRated.length).map((_, user) => user).filter((user) => isRated[user]);
     },
     async ranking(session, trained, request) {
-      const { top } = request;
       const minRating = likedThreshold({ mean: (trained.facts as Facts).meanRating }, false);
-      const popular = sortByPopularity((await readCounts(session, trained)).item);
+      const counts = (await readCounts(session, trained)).item;
       // A call of `predict` costs far more than a kernel's product, so the sample is the smallest.
-      const ranked = await selectRankedUsers(session, request, {
-        minRating,
-        limit: minRankedUsers,
+      const sample = await sampleTestUsers(session, request, { minRating, limit: minRankedUsers });
+      const metrics = await measureRanking(session, sample, {
+        k: request.top,
+        popular: await runCooperatively(listPopular(counts, 1), session.signal),
+        recommend: (own) => recommend(session, trained, own),
       });
-      const lists = await recommend(session, trained, { users: ranked, top, leastRatings: 1 });
-      const sums = new Array<number>(rankCells).fill(0);
-      ranked.forEach(({ known, liked }, i) => {
-        const seen = new Set(known);
-        const newLiked = new Set(liked.filter((item) => !seen.has(item)));
-        if (newLiked.size === 0) return;
-        const own = lists[i]!.items.map(({ item }) => item);
-        addListScores(sums, [own, selectUnseen(popular, known, top)], newLiked, top);
-      });
-      if (ranked.length > 0 && sums[0] === 0)
+      if (Object.keys(metrics).length === 0)
         session.warn(
-          'recommendations are not scored: every test pair also occurs in training; remove repeated pairs',
+          'recommendations are not scored: every test pair also occurs in training, or is rated below the mean; remove repeated pairs',
         );
-      return rankingMetrics(sums, top);
+      return metrics;
     },
   } satisfies Pick<Model<Ratings>, 'recommend' | 'listUsers' | 'ranking'>;
 }

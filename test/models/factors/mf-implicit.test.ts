@@ -1,7 +1,7 @@
 // mf of implicit feedback against the dense form in float64, and the recommendations for its users.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { rankedUserLimit } from '../../../src/models/factors/mf/ranking.ts';
+import { rankedUserLimit } from '../../../src/models/factors/mf/test-users.ts';
 import type { TrainedModel } from '../../../src/models/core/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { MatrixFactorization } from '../../../src/index.ts';

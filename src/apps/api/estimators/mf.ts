@@ -7,7 +7,6 @@
 import { getLabelOffset } from '../../../models/core/prepare/label-offset.ts';
 import { explainOrigin } from '../../../models/core/prepare/origin.ts';
 import { configError } from '../../../base/errors.ts';
-import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { awaitAllSettled } from '../../../base/lists.ts';
 import { toCell } from '../../../data/cells/values.ts';
 import { extendRatings } from '../../../data/load/extend-ids.ts';
@@ -69,12 +68,16 @@ import {
 import type { RatingScores } from '../metrics/scores.ts';
 import {
   checkCounts,
+  listExcludedItems,
+  listKeys,
   streamRecommendations,
   type RecommendAllOptions,
   type Recommendation,
   type UserRecommendations,
 } from '../fitted/recommend-all.ts';
-import { declareNoOptions, resolveOptions } from '../options/resolve-options.ts';
+import { copyArray } from '../inputs/caller-arrays.ts';
+import type { MetadataOptions } from '../inputs/row-values.ts';
+import { declareNoOptions, dropLabels, resolveOptions } from '../options/resolve-options.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import { countIterations } from '../fitted/attributes.ts';
 import { allModels } from '../../../models/anywhere/all-models.ts';
@@ -88,12 +91,14 @@ import { createSlicer, runCooperatively } from '../../../base/run-cooperatively.
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
 
-/** Options of `MatrixFactorizationModel.recommend`. */
-export type RecommendOptions = AbortOptions & {
+/** Options of `MatrixFactorizationModel.recommend` and `similarItems`. */
+export type RecommendOptions<Item = Id> = AbortOptions & {
   /** Number of items; default 10. */
   readonly top?: number;
-  /** Items to leave out, such as items that the user already has. */
-  readonly exclude?: Iterable<AnyId>;
+  /** An item or items to leave out, such as those that the user already has. */
+  readonly exclude?: AnyId | Iterable<AnyId>;
+  /** Only items for which this returns true are listed, such as those in stock. It is called once for each item. */
+  readonly filter?: (item: Item) => boolean;
   /** Items with fewer ratings in the training data are left out; default 1. */
   readonly minRatings?: number;
 };
@@ -104,6 +109,15 @@ export type ScoreOptions = AbortOptions & {
   readonly exclude?: AnyPairs;
   /** Number of items that are recommended to each user; default 10. */
   readonly top?: number;
+};
+
+/** Options of `MatrixFactorization.fit`. */
+export type RatingFitOptions = AbortOptions & {
+  /**
+   * The column with the time of each event, or a list of these times: dates or numbers. Recent events then count more, and
+   * so do items that are selling now. Default: none; in a warm start, the column of the saved model.
+   */
+  readonly time?: MetadataOptions['time'];
 };
 
 /** Options of `MatrixFactorization`. */
@@ -170,7 +184,8 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
 
   /**
    * Measures the errors of the predicted ratings. Pass the training ratings as `exclude` to get ranking metrics too:
-   * precision, recall and NDCG of each user's `top` recommendations, with the most popular items as a baseline.
+   * precision, recall and NDCG of each user's `top` recommendations, with the most popular items as a baseline. A model of
+   * implicit feedback has only these, also without `exclude`.
    */
   async score(ratings: Ratable, options: ScoreOptions = {}): Promise<RatingScores> {
     const {
@@ -187,10 +202,11 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
     ]);
     const scores = await this.#withModel(signal, async (session, trained) => {
       const offset = getLabelOffset(trained.facts);
-      const { data } = await loadRatings(session, arrays!, { known: this.#sides, offset });
+      const ids = { known: this.#sides, newIds: { users: new Map(), items: new Map() } };
+      const { data } = await loadRatings(session, arrays!, { ...ids, offset });
       const errors = await mf.evaluate(session, trained, data);
-      if (known === undefined) return errors;
-      const { data: seen } = await loadRatings(session, known, { known: this.#sides });
+      if (known === undefined && 'rmse' in errors) return errors;
+      const seen = known?.users.length ? (await loadRatings(session, known, ids)).data : undefined;
       return { ...errors, ...(await evaluateRanking(session, trained, { data, seen, top })) };
     });
     return scores as RatingScores;
@@ -223,32 +239,30 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
 
   /**
    * The items that a user is most likely to choose and to like, best first, with their predicted ratings. An unknown
-   * user gets the items that most users like. For a new user, pass their ratings instead of an id. The rated items are
+   * user gets the items that most users like, or with times the recent best sellers. For a new user, pass their ratings instead of an id. The rated items are
    * left out.
    */
   async recommend(
     user: AnyId | readonly ItemRating<AnyId, AnyNumber>[],
-    options: RecommendOptions = {},
+    options: RecommendOptions<Item> = {},
   ): Promise<Recommendation<Item>[]> {
-    resolveOptions('recommend', options, {
-      top: true,
-      exclude: true,
-      minRatings: true,
-      signal: true,
-    });
-    const { top = 10, exclude = [], minRatings = 1, signal } = options;
+    const { top = 10, minRatings = 1, signal } = resolveOptions('recommend', options, listKeys);
     checkCounts({ top, minRatings });
-    requireType('exclude', exclude, optionTypes.iterable);
     const { users, items } = this.#sides;
     const isNew = Array.isArray(user);
     const ratings = isNew
       ? selectKnownRatings(user, items, getLabelOffset(this.#fitted.facts))
       : [];
     const [row = -1] = isNew ? [] : mapIdsToRows([user], users, 'user');
-    const known = [...mapIdsToRows([...exclude], items, 'exclude')].filter((item) => item >= 0);
+    const excluded = await listExcludedItems(items, options);
     const call = { fitted: this.#fitted, options: addSignal(this.#options, signal), isLazy: true };
     return withModelOnHost(call, async (session, trained) => {
-      const query = { users: [{ user: row, known, ratings }], top, leastRatings: minRatings };
+      const query = {
+        users: [{ user: row, known: [], ratings }],
+        top,
+        leastRatings: minRatings,
+        excluded,
+      };
       const [result] = await recommend(session, trained, query);
       return (result?.items ?? []).map(({ item, score }) => ({
         item: items.idOf(item) as Item,
@@ -262,18 +276,12 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
    * as the iterator is consumed.
    */
   recommendAll<User extends AnyId = Item>(
-    options: RecommendAllOptions<User> = {},
+    options: RecommendAllOptions<User, Item> = {},
   ): AsyncGenerator<UserRecommendations<User, Item>, void, undefined> {
     if (typeof options !== 'object' || options === null || Symbol.iterator in options) {
       throw configError('recommendAll takes an object of options, such as { users }', options);
     }
-    resolveOptions('recommendAll', options, {
-      users: true,
-      top: true,
-      exclude: true,
-      minRatings: true,
-      signal: true,
-    });
+    resolveOptions('recommendAll', options, { ...listKeys, users: true });
     const { top = 10, minRatings = 1 } = options;
     checkCounts({ top, minRatings });
     const model = { fitted: this.#fitted, sides: this.#sides, options: this.#options };
@@ -283,10 +291,9 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
   /** The most similar items, nearest first; the score is the cosine between their factors. */
   async similarItems(
     item: AnyId,
-    options: Omit<RecommendOptions, 'exclude'> = {},
+    options: RecommendOptions<Item> = {},
   ): Promise<Recommendation<Item>[]> {
-    resolveOptions('similarItems', options, { top: true, minRatings: true, signal: true });
-    const { top = 10, minRatings = 1, signal } = options;
+    const { top = 10, minRatings = 1, signal } = resolveOptions('similarItems', options, listKeys);
     checkCounts({ top, minRatings });
     const { items } = this.#sides;
     const [row = -1] = mapIdsToRows([item], items, 'item');
@@ -297,8 +304,9 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
         typeof id === 'string' ? `"${id}"` : id,
       );
     }
+    const excluded = await listExcludedItems(items, options);
     return this.#withModel(signal, async (session, trained) => {
-      const query = { items: [row], top, leastRatings: minRatings };
+      const query = { items: [row], top, leastRatings: minRatings, excluded };
       const [similar = []] = await findSimilarItems(session, trained, query);
       return similar.map((neighbour) => ({
         item: items.idOf(neighbour.item) as Item,
@@ -351,13 +359,33 @@ function restoreIdTypes(all: IdMaps, saved: IdMaps, batch: IdMaps): IdMaps {
   return { users: restore('users'), items: restore('items') };
 }
 
+/** Reads the ratings of a fit with their times. A warm start looks for those of its model. @throws ERR_CONFIG */
+async function readEvents(
+  params: MatrixFactorizationOptions,
+  ratings: Ratable,
+  time: RatingFitOptions['time'],
+) {
+  const isList = typeof time === 'object' && time !== null && 'length' in time;
+  if (time !== undefined && !isList && typeof time !== 'string')
+    throw configError('time must be the name of a column, or a list of times', time);
+  const listed = isList ? { column: '', values: copyArray(time as ArrayLike<unknown>) } : undefined;
+  const saved = (findWarmStart(params, mf.name) as Fitted<MfFacts> | undefined)?.facts.columns
+    ?.time;
+  const column = isList ? undefined : ((time as string | undefined) ?? saved);
+  const arrays = await readRatings(ratings, { ...params, withRatings: true, time: column });
+  if (typeof time === 'string' && arrays.times === undefined && arrays.users.length > 0)
+    throw configError('time must name a column of the ratings', `"${time}"`);
+  return { ...arrays, times: listed ?? arrays.times };
+}
+
 /** @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges */
 async function fitMf(
   given: MatrixFactorizationOptions,
   ratings: Ratable,
+  { time }: RatingFitOptions = {},
 ): Promise<MatrixFactorizationModel> {
   const own = applyReplay(given, [mf]).params;
-  const arrays = await readRatings(ratings, { ...own, withRatings: true });
+  const arrays = await readEvents(own, ratings, time ?? undefined);
   const params = (await findEarlierReading(own.checkpoint)) ? own : inheritOptions(own, mf);
   const options = resolveModelOptions(mf, params);
   checkLengths(arrays);
@@ -365,19 +393,22 @@ async function fitMf(
   return runOnSharedHost('fit', params, async (session) => {
     const { host } = session;
     if (arrays.warning !== undefined) session.warn(arrays.warning);
-    const mode = (options['implicit'] ?? events) === true ? 'sum' : 'mean';
+    const mode =
+      (options['implicit'] ?? events) === true ? 'sum' : arrays.times ? 'latest' : 'mean';
     const saved = findWarmStart(params, mf.name);
-    const mayShift = mode === 'mean' && explainOrigin(mf, options) === undefined;
+    const mayShift = mode !== 'sum' && explainOrigin(mf, options) === undefined;
     const offset = saved ? getLabelOffset(saved.facts) : mayShift ? 'fit' : 0;
     const warmStart = saved && idsByModel.get(saved)!;
     const endStep = createSlicer(session.signal);
     const { data: copied, sides } = await loadRatings(session, arrays, { offset, warmStart });
     await endStep();
     const mark = host.arena.mark();
-    const mergeResult = mergePairs(host, { data: copied, mode });
+    // Each event keeps its time, so the model adds up those of a pair.
+    const mergeResult =
+      copied.hasTimes && mode === 'sum' ? undefined : mergePairs(host, { data: copied, mode });
     host.arena.release(mark);
     await endStep();
-    const merged = mergeResult === 'refused' ? undefined : mergeResult.merged;
+    const merged = mergeResult === 'refused' ? undefined : mergeResult?.merged;
     if (merged) describeMerge(merged, mode).forEach((note) => session.say?.(note));
     const batch = { ...copied, ...merged, ...(events && { areEvents: true }) };
     const request = createTrainRequest(host, params);
@@ -411,12 +442,13 @@ export interface RatingEstimator<
 > extends BuiltInEstimator<Params> {
   /**
    * Fits user and item factors and returns them as a new model. Pairs without ratings count as implicit feedback.
+   * With `time`, recommendations follow what is selling now.
    * @example const model = await new MatrixFactorization().fit([{ user: 'ann', item: 'tea', rating: 5 }]);
    * @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges
    */
   fit<R extends Ratable, Item extends ItemOf<R> = ItemOf<R>>(
     ratings: R,
-    options?: AbortOptions,
+    options?: RatingFitOptions,
   ): Promise<MatrixFactorizationModel<Item>>;
 }
 
@@ -433,8 +465,12 @@ export const MatrixFactorization = createEstimatorClass<RatingEstimator>(
   mf,
   { name: 'MatrixFactorization' },
   {
-    createMembers: (params: MatrixFactorizationOptions) => ({
-      fit: (ratings: Ratable) => fitMf(params, ratings),
+    createMembers: (params: MatrixFactorizationOptions, check) => ({
+      fit(ratings: Ratable, second: unknown) {
+        const options = dropLabels(second) as RatingFitOptions | undefined;
+        check(options, { time: true });
+        return fitMf(params, ratings, options ?? {});
+      },
     }),
     async open(fitted) {
       const sides = readIdMaps(fitted);

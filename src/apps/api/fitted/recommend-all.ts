@@ -2,7 +2,8 @@
 // consumer may be slow, may use the library in between, and may stop at any time.
 import { configError } from '../../../base/errors.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import type { Steps } from '../../../base/steps.ts';
+import { isPromise } from '../../../base/built-ins.ts';
+import { forEachInSteps, type Steps } from '../../../base/steps.ts';
 import {
   countBatchUsers,
   groupByUser,
@@ -13,7 +14,7 @@ import { mf } from '../../../models/factors/mf/model.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { withModelOnHost, type Fitted } from './fitted.ts';
 import { readRatings, type AnyId, type AnyPairs, type Pairs } from '../inputs/rating-rows.ts';
-import { spellId } from '../inputs/ratings.ts';
+import { mapIdsToRows, spellId } from '../inputs/ratings.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import { addSignal } from '../options/abort-options.ts';
 import { limits } from '../../../base/limits.ts';
@@ -38,13 +39,15 @@ export type UserRecommendations<User = Id, Item = Id> = {
 };
 
 /** Options of `MatrixFactorizationModel.recommendAll`. */
-export type RecommendAllOptions<User = AnyId> = {
+export type RecommendAllOptions<User = AnyId, Item = Id> = {
   /** The users, in the order of the results; default: all users of the training data. */
   readonly users?: Iterable<User> | AsyncIterable<User>;
   /** Number of items for each user; default 10. */
   readonly top?: number;
   /** Pairs to leave out, usually the training ratings. */
   readonly exclude?: AnyPairs;
+  /** Only items for which this returns true are recommended. It is called once for each item. */
+  readonly filter?: (item: Item) => boolean;
   /** Items with fewer ratings in the training data are left out; default 1. */
   readonly minRatings?: number;
   /** Stops the iteration with ERR_ABORTED. */
@@ -123,6 +126,48 @@ function* indexExcluded(
   return (user, row) => getItems(row >= 0 ? row : (unknown.get(String(user)) ?? -1));
 }
 
+/** The options of `recommend` and `similarItems`. */
+export const listKeys = {
+  top: true,
+  exclude: true,
+  filter: true,
+  minRatings: true,
+  signal: true,
+} as const;
+
+/** Copies a list of ids. Strings and buffers are iterable too, but are one id. */
+export const listIds = (ids: AnyId | Iterable<AnyId> = []): AnyId[] =>
+  typeof ids === 'object' && ids !== null && Symbol.iterator in ids && !Buffer.isBuffer(ids)
+    ? [...ids]
+    : [ids as AnyId];
+
+/** The rows of the items that are in `exclude`, or that `filter` refuses. @throws ERR_CONFIG */
+export async function listExcludedItems<Item>(
+  items: IdMap,
+  {
+    exclude,
+    filter,
+    signal,
+  }: Pick<RecommendAllOptions<never, Item>, 'filter' | 'signal'> & {
+    readonly exclude?: AnyId | Iterable<AnyId>;
+  },
+): Promise<number[]> {
+  const rows = Array.from(mapIdsToRows(listIds(exclude), items, 'exclude')).filter(
+    (row) => row >= 0,
+  );
+  if (filter === undefined) return rows;
+  if (typeof filter !== 'function')
+    throw configError('filter must be a function of an item', filter);
+  const check = (row: number) => {
+    const answer: unknown = filter(items.idOf(row) as Item);
+    if (!answer) rows.push(row);
+    else if (answer !== true && isPromise(answer))
+      throw configError('filter must return true or false', 'a promise');
+  };
+  await runCooperatively(forEachInSteps(items.size, 100, check), signal);
+  return rows;
+}
+
 /** Cuts the users into batches. @throws ERR_CONFIG if they are not iterable */
 async function* batchUsers<User>(
   users: Iterable<User> | AsyncIterable<User>,
@@ -151,21 +196,28 @@ export async function* streamRecommendations<User, Item>(
     users,
     top,
     exclude = [],
+    filter,
     minRatings,
     signal,
-  }: RecommendAllOptions<User> & Readonly<Record<'top' | 'minRatings', number>>,
+  }: RecommendAllOptions<User, Item> & Readonly<Record<'top' | 'minRatings', number>>,
 ): AsyncGenerator<UserRecommendations<User, Item>, void, undefined> {
   const call = { fitted, options: addSignal(options, signal), isLazy: true };
   const findExcluded = await runCooperatively(
     indexExcluded(await readExcluded(exclude, signal), sides),
     signal,
   );
-  function* listIds(rows: Int32Array) {
+  const excluded = await listExcludedItems(sides.items, {
+    ...(filter !== undefined && { filter }),
+    signal,
+  });
+  function* listUsers(rows: Int32Array) {
     for (const row of rows) yield sides.users.idOf(row) as User;
   }
   const requested =
     users === undefined
-      ? listIds(await withModelOnHost(call, (session, trained) => mf.listUsers!(session, trained)))
+      ? listUsers(
+          await withModelOnHost(call, (session, trained) => mf.listUsers!(session, trained)),
+        )
       : users;
   let position = 0;
   const describeUser = (value: User) => {
@@ -174,7 +226,7 @@ export async function* streamRecommendations<User, Item>(
     return { user, known: findExcluded(id, user) };
   };
   for await (const batch of batchUsers(requested, countBatchUsers(top))) {
-    const request = { users: batch.map(describeUser), top, leastRatings: minRatings };
+    const request = { users: batch.map(describeUser), top, leastRatings: minRatings, excluded };
     const lists = await withModelOnHost(call, (session, trained) =>
       mf.recommend!(session, trained, request),
     );

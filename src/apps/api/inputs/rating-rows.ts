@@ -1,6 +1,7 @@
 // Ratings as a program passes them, parallel arrays or a table in any form, converted to parallel arrays.
 // The columns of a table are found by name, like the columns of a file: userId, movie_id, stars.
-import { isUint8Array } from '../../../base/built-ins.ts';
+import { isDate, isUint8Array } from '../../../base/built-ins.ts';
+import { findColumnName } from '../../../base/column-names.ts';
 import { configError } from '../../../base/errors.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import { lookUpColumn, toRecord } from '../../../data/cells/records.ts';
@@ -61,6 +62,8 @@ export type RatingArrays = {
   readonly items: ArrayLike<unknown>;
   /** Undefined for pairs without ratings, such as purchases: each counts as 1. */
   readonly ratings: ArrayLike<unknown> | undefined;
+  /** Set if the column of times was asked for, and is there. */
+  readonly times?: { readonly column: string; readonly values: ArrayLike<unknown> } | undefined;
   readonly warning?: string | undefined;
   /** For arrays that were not copied: throws if the caller has changed them. */
   readonly checkUnchanged?: () => void;
@@ -133,22 +136,39 @@ function createConverter() {
   };
 }
 
+/** A Date would be spelled, only to be parsed again. */
+const keepingDates = {
+  convert: (value: unknown) => (typeof value !== 'object' || isDate(value) ? value : toCell(value)),
+};
+
 type ReadOptions = {
   readonly signal?: AbortSignal | undefined;
   readonly withRatings: boolean;
   readonly copy?: boolean;
+  /** The column with the times. */
+  readonly time?: string | undefined;
 };
 
-/** Reads the two or three columns of a table that ratings need, and no other. */
-function createRatingReader({ signal, withRatings }: ReadOptions) {
+/** Reads the columns of a table that ratings need, and no other. */
+function createRatingReader({ signal, withRatings, time }: ReadOptions) {
   const lists = [createValueList(), createValueList(), createValueList()] as const;
+  const times = createValueList();
   const pace = createPacer(signal);
   let [count, hasRatings] = [0, false];
   let keys: readonly string[] | undefined;
   let warning: string | undefined;
-  const findKeys = (listKeys: () => readonly string[], has: (key: string) => boolean) => {
-    const found = chooseKeys(listKeys, has, withRatings);
-    if (withRatings && !has(found[2]!)) warning = warnOfUnusedAmount(listKeys());
+  let timeKey: string | undefined;
+  const findKeys = (
+    listKeys: () => readonly string[],
+    has: (key: string) => boolean,
+    isUnnamed = false,
+  ) => {
+    if (time !== undefined) timeKey = has(time) ? time : findColumnName(listKeys(), time);
+    const listOthers = () => listKeys().filter((key) => key !== timeKey);
+    // A file without a header has the user, the item and the rating first.
+    if (isUnnamed) return [...listOthers(), ''].slice(0, withRatings ? 3 : 2);
+    const found = chooseKeys(listOthers, has, withRatings);
+    if (withRatings && !has(found[2]!)) warning = warnOfUnusedAmount(listOthers());
     return found;
   };
   const context = { convert: createConverter() };
@@ -171,25 +191,36 @@ function createRatingReader({ signal, withRatings }: ReadOptions) {
         () => Object.keys(toRecord(row)),
         (key) => lookUpColumn(row, key) !== undefined,
       );
+      if (timeKey !== undefined) times.push(lookUpColumn(row, timeKey, keepingDates));
       return add((role) => lookUpColumn(row, keys![role]!, context));
     },
     addChunk({ rows, names, open }: ColumnChunk) {
-      // A file without a header has the user, the item and the rating first.
-      if (hasNoHeader(names)) keys ??= withRatings ? ['0', '1', '2'] : ['0', '1'];
       keys ??= findKeys(
         () => names,
         (key) => names.includes(key),
+        hasNoHeader(names),
       );
-      const columns = keys.map((key) =>
-        names.includes(key) ? open(names.indexOf(key)) : undefined,
-      );
-      return forEachInTurn(rows, (row) => add((role) => context.convert(columns[role]?.read(row))));
+      const openKey = (key = '') =>
+        key && names.includes(key) ? open(names.indexOf(key)) : undefined;
+      const [columns, timeColumn] = [keys.map((key) => openKey(key)), openKey(timeKey)];
+      return forEachInTurn(rows, (row) => {
+        if (timeKey !== undefined) times.push(keepingDates.convert(timeColumn?.read(row)));
+        return add((role) => context.convert(columns[role]?.read(row)));
+      });
     },
     finish(): RatingArrays {
       const [users, items, ratings] = lists.map((list) => list.toArray());
-      if (!hasRatings) return { users: users!, items: items!, ratings: undefined, warning };
-      if (ratings!.length < count) convertRating(undefined, 0);
-      return { users: users!, items: items!, ratings };
+      if (hasRatings && ratings!.length < count) convertRating(undefined, 0);
+      const timed = timeKey !== undefined && {
+        times: { column: timeKey, values: times.toArray() },
+      };
+      return {
+        users: users!,
+        items: items!,
+        ratings: hasRatings ? ratings : undefined,
+        warning,
+        ...timed,
+      };
     },
   };
 }
@@ -213,7 +244,14 @@ export async function readRatings(input: Ratable, options: ReadOptions): Promise
   if (typeof input !== 'object' || input === null) throw unknownFormError(input);
   if ('users' in input && 'items' in input) {
     const { users, items, ratings } = input as Triples<unknown, unknown>;
-    return captureArrays({ users, items, ...(options.withRatings && { ratings }) }, options);
+    const column = options.time && findColumnName(Object.keys(input), options.time);
+    const times = column
+      ? { column, values: copyArray(Reflect.get(input, column) as unknown[]) }
+      : undefined;
+    return {
+      ...captureArrays({ users, items, ...(options.withRatings && { ratings }) }, options),
+      times,
+    };
   }
   const reader = createRatingReader(options);
   await visitTable(captureData(input, options), reader, {

@@ -22,6 +22,7 @@ import type { Id, IdMap, IdMaps } from '../../../models/factors/mf/ids.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Session } from '../../../models/core/model.ts';
 import { isNumberArray } from './caller-arrays.ts';
+import { convertTimes } from './rating-times.ts';
 import { convertRating, type RatingArrays } from './rating-rows.ts';
 
 /** Integer ids below this limit are used directly as row indices in `tensor`. Existing programs rely on it. */
@@ -136,12 +137,31 @@ export function* buildIdLookups({ users, items }: IdMaps): Steps {
     if (index) yield* forEachRange(size, idCost, (_, last) => index(last));
 }
 
-/** Copies ratings into the arena; unknown ids become −1. */
+/** The negative numbers of the ids that a model lacks. */
+export type NewIds = Readonly<Record<keyof IdMaps, Map<string, number>>>;
+
+/** Gives each unknown id among `rows`, which are those from `first` on, a number of its own. */
+function numberNewIds(
+  ids: ArrayLike<unknown>,
+  { first, rows }: { first: number; rows: Int32Array },
+  numbers: Map<string, number>,
+) {
+  for (let k = rows.indexOf(-1); k >= 0; k = rows.indexOf(-1, k + 1)) {
+    const id = String(spellId(ids[first + k], undefined));
+    rows[k] = numbers.get(id) ?? -numbers.set(id, -numbers.size - 1).size;
+  }
+}
+
+/** Copies ratings into the arena. Without `newIds`, unknown ids become −1. */
 function* copyRatings(
   arena: Arena,
   arrays: RatingArrays,
   known: IdMaps,
-  labelOffset: number,
+  {
+    labelOffset,
+    times,
+    newIds,
+  }: Pick<RatingEncoding, 'newIds'> & { labelOffset: number; times: Float64Array | undefined },
 ): Steps<Ratings> {
   yield* buildIdLookups(known);
   const { ratings } = arrays;
@@ -160,6 +180,7 @@ function* copyRatings(
       ] as const) {
         const rows = i32.subarray(at / 4 + first, at / 4 + last);
         mapIdsToRows(arrays[side], known[side], side, { first: start + first, rows });
+        if (newIds) numberNewIds(arrays[side], { first: start + first, rows }, newIds[side]);
       }
       for (let i = first, k = start + first; i < last; i++, k++) {
         const rating = ratings === undefined ? 1 : convertRating(ratings[k], k) - labelOffset;
@@ -169,7 +190,9 @@ function* copyRatings(
         stats.maximum = Math.max(stats.maximum, rating);
       }
     });
-    blocks.push({ count: size, user, item, value });
+    const time = times && arena.allocate(size * 8);
+    if (times) arena.f64.set(times.subarray(start, start + size), time! / 8);
+    blocks.push({ count: size, user, item, value, ...(time && { time }) });
   }
   const { users, items } = known;
   const { sum, minimum, maximum } = stats;
@@ -181,6 +204,8 @@ function* copyRatings(
     minimum,
     maximum,
     blocks,
+    ...(times && { hasTimes: true }),
+    ...(arrays.times?.column && { columns: { time: arrays.times.column } }),
     users: users.size,
     items: items.size,
     userBase: users.base,
@@ -192,6 +217,8 @@ function* copyRatings(
 
 type RatingEncoding = {
   readonly known?: IdMaps;
+  /** Shared by the data sets of an evaluation, and extended by each. */
+  readonly newIds?: NewIds;
   /** The ids of a warm start's model. New ids are spelled like them. */
   readonly warmStart?: IdMaps | undefined;
   /** Subtracted from the ratings. 'fit': one is chosen if they are far from 0. */
@@ -202,7 +229,7 @@ type RatingEncoding = {
 export async function loadRatings(
   { host, signal }: Session,
   arrays: RatingArrays,
-  { known, warmStart, offset = 0 }: RatingEncoding = {},
+  { known, newIds, warmStart, offset = 0 }: RatingEncoding = {},
 ) {
   checkLengths(arrays);
   function* load() {
@@ -210,12 +237,15 @@ export async function loadRatings(
       users: yield* indexIds(arrays.users, 'users', warmStart?.users),
       items: yield* indexIds(arrays.items, 'items', warmStart?.items),
     };
+    const times = arrays.times && (yield* convertTimes(arrays.times.values, arrays.users.length));
+    const copy = (labelOffset: number) =>
+      copyRatings(host.arena, arrays, sides, { labelOffset, times, ...(newIds && { newIds }) });
     const mark = host.arena.mark();
-    const data = yield* copyRatings(host.arena, arrays, sides, offset === 'fit' ? 0 : offset);
+    const data = yield* copy(offset === 'fit' ? 0 : offset);
     const fitted = offset === 'fit' ? fitRatingOffset(data) : undefined;
     if (fitted === undefined) return { data, sides };
     host.arena.release(mark);
-    return { data: yield* copyRatings(host.arena, arrays, sides, fitted), sides };
+    return { data: yield* copy(fitted), sides };
   }
   const loaded = await runCooperatively(load(), signal);
   arrays.checkUnchanged?.();

@@ -56,7 +56,7 @@ export type TopicScores = Metrics & {
   readonly coherence: number;
 };
 
-/** Metrics of predicted ratings. */
+/** Metrics of predicted ratings. A model of implicit feedback reports only ranking metrics, such as `ndcg10`. */
 export type RatingScores = Metrics & {
   /** Root mean squared error of the predicted ratings. */
   readonly rmse: number;

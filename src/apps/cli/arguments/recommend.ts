@@ -43,6 +43,8 @@ export const recommend = defineCommand({
     'ratings',
     'top',
     'exclude-known',
+    'exclude',
+    'filter',
     'min-ratings',
     'out',
     'json',
@@ -68,6 +70,11 @@ export const recommend = defineCommand({
     top,
     excludeKnown: repeatable(
       text('exclude items that the user rated in this file; repeatable', { placeholder: 'DATA' }),
+    ),
+    exclude: repeatable(text('item to leave out of every list; repeatable', { placeholder: 'ID' })),
+    filter: text(
+      'list only the items in this file: one ID per line, or a table with an item column',
+      { placeholder: 'FILE' },
     ),
     minRatings: integer('exclude items with fewer ratings in the training set', {
       default: 1,
@@ -132,6 +139,8 @@ export const recommend = defineCommand({
       ...(usersFile !== undefined && { usersFile }),
       ...(allUsers && { allUsers }),
       items: items!,
+      ...(options.exclude.length > 0 && { exclude: options.exclude }),
+      ...(options.filter !== undefined && { filterFile: options.filter }),
       ratings,
       data: excludeKnown,
       top: topK,
@@ -142,7 +151,13 @@ export const recommend = defineCommand({
       input: parseInputOptions(inputFlags),
       ...resolveResources(given),
     } as const;
-    const files = ['format', 'delimiter', 'header', 'tidy', ...(usersFile ? [] : ['encoding'])];
+    const files = [
+      'format',
+      'delimiter',
+      'header',
+      'tidy',
+      ...((usersFile ?? options.filter) ? [] : ['encoding']),
+    ];
     const hasNone = ratings.length + excludeKnown.length === 0;
     const reason = 'without --ratings and --exclude-known';
     const ignored = hasNone ? listNoEffectWarnings(given, files, reason) : [];

@@ -175,15 +175,11 @@ function formatTrainMetrics(done: TrainDone, job: TrainJob): string {
 }
 
 /** Metrics on held-out rows for models without labels. */
-function formatHoldoutMetrics(done: TrainDone, job: TrainJob): string {
-  const { test, metrics } = done;
+function formatHoldoutMetrics(done: TrainDone): string {
+  const { test } = done;
   if (test === undefined) return '';
   const where = test.source === 'files' ? 'Test set' : 'Held-out test set';
-  const others = Object.entries(withoutRanking(test.metrics));
-  // Implicit-feedback models only rank items, so their errors against the counts are meaningless.
-  const isRankingOnly = 'ndcg10' in test.metrics && !('trainRmse' in metrics) && !isCustom(job);
-  const shown = isRankingOnly ? [] : others;
-  const rows = shown.map(
+  const rows = Object.entries(withoutRanking(test.metrics)).map(
     ([name, value]) => [metricName(name, done.model), formatMetric(name, value)] as const,
   );
   const errors = rows.length === 0 ? '' : `${where}:\n${formatPairs(rows)}`;
@@ -277,7 +273,7 @@ function formatEvaluation(done: TrainDone, job: TrainJob, { width, details }: Ou
     const extraLines = [formatCost(test, job), formatFoldRange(test)];
     if (test.report) return formatReport(test.report, { ...style, extraLines });
   }
-  return joinBlocks([formatTrainMetrics(done, job), formatHoldoutMetrics(done, job)]);
+  return joinBlocks([formatTrainMetrics(done, job), formatHoldoutMetrics(done)]);
 }
 
 function formatScoreWarnings(done: TrainDone): string {

@@ -32,8 +32,8 @@ export function ratingRows(
       for (const { count, user, item, value } of blocks) {
         for (let i = 0; i < count; i++) {
           current.number += 1;
-          current.user = i32[user / 4 + i] ?? -1;
-          current.item = i32[item / 4 + i] ?? -1;
+          current.user = Math.max(-1, i32[user / 4 + i]!);
+          current.item = Math.max(-1, i32[item / 4 + i]!);
           current.rating = f32[value / 4 + i] ?? NaN;
           yield current;
         }

@@ -1,5 +1,6 @@
 // Trains a model on one fold of loaded data, for held-out evaluations and searches.
-import { countRecords, type Dataset } from '../../../engine/dataset/dataset.ts';
+import { concatArrays } from '../../../base/concat.ts';
+import { countRecords, type Dataset, type Ratings } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { attachSchema } from '../save/attach-schema.ts';
 import { runCheckpointedTrial } from '../train/checkpoint-hooks.ts';
@@ -36,10 +37,19 @@ const trialOptions = ({ options }: Pick<TrainRequest<Dataset>, 'options'>): Mode
   return others;
 };
 
+const listTimes = ({ f64 }: Arena, { blocks }: Ratings) =>
+  concatArrays(
+    blocks.map(({ time, count }) => f64.subarray(time! / 8, time! / 8 + count)),
+    Float64Array,
+  );
+
 /** Prepares rows, ratings or documents for splitting, without stratifying by label. */
 export function createDivision<Data extends Dataset>(arena: Arena, data: Data): SplitUnits<Data> {
   const all: Dataset = data;
-  const dependence = all.kind === 'samples' && { groups: all.groups, times: all.times };
+  const dependence =
+    all.kind === 'samples'
+      ? { groups: all.groups, times: all.times }
+      : all.kind === 'ratings' && all.hasTimes && { times: listTimes(arena, all) };
   const cells = all.kind === 'ratings' ? undefined : findRowCells(arena, all);
   return {
     facts: { rows: countRecords(data), ...dependence, cells },

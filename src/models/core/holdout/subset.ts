@@ -172,6 +172,7 @@ function planRatings(arena: Arena, data: Ratings, count: number): PlannedRows<Ra
   const user = place(4 * count, (block) => block.user);
   const item = place(4 * count, (block) => block.item);
   const value = place(4 * count, (block) => block.value);
+  const times = data.hasTimes ? [{ ...place(8 * count, (block) => block.time!), bytes: 8 }] : [];
   const finish = () => {
     const values = arena.f32.subarray(value.to / 4, value.to / 4 + count);
     let [sum, minimum, maximum] = [0, Infinity, -Infinity];
@@ -180,10 +181,18 @@ function planRatings(arena: Arena, data: Ratings, count: number): PlannedRows<Ra
       minimum = Math.min(minimum, values[i]!);
       maximum = Math.max(maximum, values[i]!);
     }
-    const blocks = [{ count, user: user.to, item: item.to, value: value.to }];
+    const blocks = [
+      {
+        count,
+        user: user.to,
+        item: item.to,
+        value: value.to,
+        ...(times[0] && { time: times[0].to }),
+      },
+    ];
     return { ...data, count, mean: sum / count, minimum, maximum, blocks };
   };
-  return { copy: { starts, cells: [user, item, value], records: [] }, finish };
+  return { copy: { starts, cells: [user, item, value], records: times }, finish };
 }
 
 function* planDocuments(arena: Arena, data: Corpus, documents: ArrayLike<number>) {

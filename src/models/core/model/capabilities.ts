@@ -21,7 +21,7 @@ export type UserRating = { readonly item: number; readonly rating: number };
 
 export type RecommendRequest = {
   readonly users: readonly {
-    /** The user's index, or −1 for an unknown user. */
+    /** The user's index, or a negative number for an unknown user. */
     readonly user: number;
     /** Items that the user knows, which are not recommended. */
     readonly known: ArrayLike<number>;
@@ -31,9 +31,11 @@ export type RecommendRequest = {
   readonly top: number;
   /** Only items with at least this many training ratings are recommended. */
   readonly leastRatings: number;
+  /** Items that nobody gets. */
+  readonly excluded?: ArrayLike<number> | undefined;
 };
 
-export type SimilarItemsRequest = Pick<RecommendRequest, 'top' | 'leastRatings'> & {
+export type SimilarItemsRequest = Pick<RecommendRequest, 'top' | 'leastRatings' | 'excluded'> & {
   readonly items: readonly number[];
 };
 
@@ -41,7 +43,7 @@ export type RankingRequest<Data> = {
   /** Held-out ratings. */
   readonly data: Data;
   /** Ratings that the model was trained on: their items are not recommended. */
-  readonly seen: Data;
+  readonly seen?: Data | undefined;
   /** Number of recommended items. */
   readonly top: number;
 };

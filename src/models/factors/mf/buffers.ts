@@ -13,12 +13,9 @@ import {
   type MfOptions,
   type MfShape,
 } from './layout.ts';
-import { rankCells } from './ranking.ts';
 
 const rowNames = ['users', 'items', 'userChoices', 'itemChoices'] as const;
 export type RowName = (typeof rowNames)[number];
-
-const isItems = (name: RowName) => name === 'items' || name === 'itemChoices';
 
 /** True for pieces that are trained directly in the contiguous array of all rows: see shards.ts. */
 export const isContiguous = (
@@ -27,7 +24,7 @@ export const isContiguous = (
 ): name is RowName => {
   const rowName = rowNames.find((candidate) => candidate === name);
   if (hosts.length > 1 || rowName === undefined) return false;
-  return options.byRow === true || (options.test !== undefined && isItems(rowName));
+  return options.byRow === true || (options.test !== undefined && rowName === 'items');
 };
 
 function contiguousBuffers(setup: Setup<MfOptions>, rowBytes: number) {
@@ -37,7 +34,7 @@ function contiguousBuffers(setup: Setup<MfOptions>, rowBytes: number) {
   const rows = (name: RowName, length: number) => f32(isContiguous(setup, name) ? length : 0);
   const copiesItems = hosts.length > 1 && options.test !== undefined;
   return {
-    shownItems: f32(copiesItems ? items * Math.max(width, choiceWidth) : 0),
+    shownItems: f32(copiesItems ? items * width : 0),
     'all users': rows('users', users * width),
     'all items': rows('items', items * width),
     'all userChoices': rows('userChoices', users * choiceWidth),
@@ -71,10 +68,6 @@ export function commonBuffers(
     testPlaces: f64(testChunks),
     testEnds: i32(testChunks * grid),
     testSums: f64(testChunks * grid * 2),
-    // The sums of the ranking metrics: of each part, and of all parts.
-    ranks: f64(test ? grid * rankCells : 0),
-    ranking: f64(test ? rankCells : 0),
-    popular: i32(test ? items : 0),
     ...contiguousBuffers(setup, rowBytes),
     ...choiceBuffers(setup, grid),
     ...resultBuffers,

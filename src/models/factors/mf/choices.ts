@@ -5,6 +5,7 @@
 //
 // The directions are found on a sample of the users, since more users change them little. The last round takes all
 // users, so that each item gets a row, however rare it is. Each solver supplies its own loop over the ratings.
+import { DISLIKE } from '../../../engine/memory/bindings/models/mf-choices.ts';
 import {
   onParts,
   onRound,
@@ -15,12 +16,25 @@ import {
 } from '../../core/parallel/phases.ts';
 import { viewRecord, callKernel } from '../../core/solver/buffers.ts';
 import { createTallOps } from '../tall.ts';
-import { mfShape, getRatings, sides, type Side } from './layout.ts';
+import { mfShape, getRatings, readResult, sides, type Side } from './layout.ts';
 import type { MfContext, MfScheduler, SgdContext, SgdScheduler } from './context.ts';
 import { forwardItems, listPassRounds } from './rotation.ts';
 import { getPartIds, ensurePiece, getPartRows } from './shards.ts';
 import { choiceRank, choiceRowBytes, choiceWidth } from './choice-sizes.ts';
 import { countBlockRatings, openGridBlock, dequantizerAddress } from './grid.ts';
+
+/** A rating is a dislike from this share of the way from the mean to the lowest rating, however common such ratings are. */
+const dislikeShare = 0.4;
+
+/** The `slope` of the kernels. */
+export const computeSlope = (
+  { mean, minimum }: Readonly<Record<'mean' | 'minimum', number>>,
+  deviation: number,
+): number =>
+  mean > minimum ? Math.max(1, ((1 - DISLIKE) * deviation) / (dislikeShare * (mean - minimum))) : 1;
+
+/** Which rows to compute from those of the other side, from which `share` of the users. `slope`: see the kernels. */
+export type ChoiceTask = { readonly side: Side } & Readonly<Record<'share' | 'slope', number>>;
 
 /** Approximate number of ratings in the sample. */
 const sampleRatings = 500_000;
@@ -106,14 +120,11 @@ export const choiceFactorPhases = {
   },
 };
 
-/**
- * Learns the choice factors of users and items. The callback `accumulate` computes the rows of one side from the rows of
- * the other, using the ratings of the given share of the users.
- */
+/** Learns the choice factors of users and items. `accumulate` is the solver's loop over the ratings. */
 export function* learnChoices(
   ctx: MfScheduler,
   grid: number,
-  accumulate: (side: Side, share: number) => PhaseSteps<void>,
+  accumulate: (task: ChoiceTask) => PhaseSteps<void>,
 ): PhaseSteps<void> {
   if (choiceRowBytes(ctx) === 0) return;
   const run: PhaseRunner<typeof choiceFactorPhases> = runPhase;
@@ -122,12 +133,13 @@ export function* learnChoices(
   yield* run('startChoices', parts);
   for (let round = 0; round <= sampleRounds; round++) {
     const isLast = round === sampleRounds;
-    for (const side of sides) yield* accumulate(side, isLast ? 1 : sample);
+    for (const side of sides) yield* accumulate({ side, share: isLast ? 1 : sample, slope: 0 });
     yield* run('turnMoments', parts);
     computeRotation(ctx, grid, isLast);
     yield* run('turnChoices', parts);
   }
-  yield* accumulate('user', 1);
+  const slope = computeSlope(getRatings(ctx), readResult(ctx, 'scale'));
+  yield* accumulate({ side: 'user', share: 1, slope });
   yield* run('scoreChoices', parts);
 }
 
@@ -135,11 +147,7 @@ export function* learnChoices(
 export const gridChoicePhases = {
   ...choiceFactorPhases,
   /** Adds a block's ratings to the user or item rows. Then sends the block's items to the host that needs them next. */
-  choose(
-    ctx: SgdContext,
-    block: number,
-    { side, share }: { readonly side: Side; readonly share: number },
-  ) {
+  choose(ctx: SgdContext, block: number, { side, share, slope }: ChoiceTask) {
     const { arena } = ctx;
     const { grid } = ctx.state.shape;
     const [row, column] = [Math.floor(block / grid), block % grid];
@@ -156,6 +164,7 @@ export const gridChoicePhases = {
       users: users.rows,
       items: items.rows,
       code: dequantizerAddress(ctx),
+      slope,
     });
     forwardItems(ctx, block, ['itemChoices']);
   },
@@ -175,18 +184,18 @@ export function* learnGridChoices(ctx: SgdScheduler): PhaseSteps<void> {
         ? part * grid + ((part + t) % grid)
         : ((part + grid - t) % grid) * grid + part,
     );
-  yield* learnChoices(ctx, grid, function* (side, share) {
+  yield* learnChoices(ctx, grid, function* (task) {
     if (ctx.hosts.length === 1) {
       const parts = onParts(ctx, grid);
       const blocks = parts.map((workerParts) =>
-        workerParts.flatMap((part) => listBlocks(side, part)),
+        workerParts.flatMap((part) => listBlocks(task.side, part)),
       );
-      yield* run('choose', blocks, { side, share });
+      yield* run('choose', blocks, task);
       return;
     }
     for (const round of listPassRounds(ctx)) {
       const blocks = onRound(ctx, round, (block) => countBlockRatings(ctx, block));
-      yield* runRound<void>('choose', { round, blocks }, { side, share });
+      yield* runRound<void>('choose', { round, blocks }, task);
     }
   });
 }

@@ -1,13 +1,15 @@
 // Adds a warm start's batch to the saved choice factors, whose directions stay as they are ("folding in"). Factors
 // from the batch alone would have other directions. The symbols are those of assembly/models/mf-choices.ts.
 //
-//   every user      p_u += Σ_i x_ui a_i
+//   every user      p_u += Σ_i y_ui a_i
 //   a new item      a_it = Σ_u x_ui p_ut / w_t        w_t = Σ_u p_ut² / Σ_i a_it², the eigenvalue of direction t
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { allocateRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
+import { DISLIKE } from '../../../engine/memory/bindings/models/mf-choices.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { sumOverHosts } from '../../core/parallel/host-sums.ts';
 import { storeFloats } from '../../core/prepare/row-columns.ts';
+import { computeSlope } from './choices.ts';
 import { loadTensor } from './initial-rows.ts';
 import { sides, type Side } from './layout.ts';
 import { getMfFacts, getFitSettings, type MfFacts } from './packed.ts';
@@ -38,14 +40,14 @@ function sumColumnSquares(rows: Float32Array, nComponents: number): Float64Array
 /** Terms are rounded to multiples of this. Their sums are then exact, and so the same on any number of hosts. */
 const quantum = 2 ** -26;
 
-type Batch = Readonly<Record<'nComponents' | 'mean' | 'deviation', number>> & {
+type Batch = Readonly<Record<'nComponents' | 'mean' | 'deviation' | 'slope', number>> & {
   readonly data: Ratings;
 };
 
-/** For each rating of all hosts, adds x_ui times the row of the other side to the row of `side`. */
+/** For each rating of all hosts, adds the row of the other side to that of `side`: times y_ui to a user's, x_ui to an item's. */
 async function addRows(
   session: Session,
-  { data, nComponents, mean, deviation }: Batch,
+  { data, nComponents, mean, deviation, slope }: Batch,
   { side, to, others }: { readonly side: Side } & Readonly<Record<'to' | 'others', Float32Array>>,
 ): Promise<void> {
   const { arena } = session.host;
@@ -58,13 +60,14 @@ async function addRows(
     const [ids, otherIds] = side === 'user' ? [read.user, read.item] : [read.item, read.user];
     for (let k = 0; k < read.count; k++) {
       const v = (arena.f32[read.value / 4 + k]! - mean) / deviation;
-      const x = (0.5 + v / (1 + 2 * Math.abs(v))) / quantum;
+      const most = side === 'user' ? Math.max(DISLIKE, 1 + slope * v) : 1;
+      const x = Math.min(most, 0.5 + v / (1 + 2 * Math.abs(v))) / quantum;
       const [row, other] = [
         arena.i32[ids / 4 + k]! * nComponents,
         arena.i32[otherIds / 4 + k]! * nComponents,
       ];
       for (let t = 0; t < nComponents; t++)
-        sums[row + t]! += Math.floor(x * others[other + t]! + 0.5);
+        sums[row + t]! += Math.floor((t === 0 ? Math.abs(x) : x) * others[other + t]! + 0.5);
     }
   }
   if (data.countsByHost !== undefined) await sumOverHosts(session, data, sums);
@@ -80,7 +83,7 @@ export async function foldInChoices(
   known: Readonly<Record<Side, Int32Array>>,
 ): Promise<readonly Tensor[]> {
   const { arena } = session.host;
-  const { choices } = getMfFacts(from);
+  const { choices, minimum } = getMfFacts(from);
   if (choices === undefined) return [];
   const { nComponents, deviation } = choices;
   const { mean = 0 } = getFitSettings(from);
@@ -98,7 +101,8 @@ export async function foldInChoices(
     nComponents,
     (squares) => 2 / (1 + Math.sqrt(1 + 4 * squares)),
   );
-  const batch = { data, nComponents, mean, deviation };
+  const slope = computeSlope({ mean, minimum }, deviation);
+  const batch = { data, nComponents, mean, deviation, slope };
   await addRows(session, batch, { side: 'user', to: users, others: items });
   const [userSquares, itemSquares] = [
     sumColumnSquares(users, nComponents),

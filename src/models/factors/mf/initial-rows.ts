@@ -66,18 +66,17 @@ export function loadWarmStartRows(
   };
 }
 
-/** Copies the rows of a part from a trained model; `scale`: the unit of the ratings. */
+/** Copies the rows of a part from a trained model; `unit`: the factor for their numbers. */
 export function copyWarmStartRows(
   ctx: MfContext,
   side: Side,
   part: number,
-  { rows, scale }: { readonly rows: number; readonly scale: number },
+  { rows, unit }: { readonly rows: number; readonly unit: number },
 ): void {
   const { from, nComponents } = ctx.options;
   if (from === undefined) return;
   const { count: n, ids } = getPartIds(ctx, side, part);
   const { skip, columns } = ctx.state.shape;
-  const unit = 1 / Math.sqrt(scale);
   callKernel(ctx, 'mf_begin', {
     ...from[side],
     n,
@@ -145,7 +144,7 @@ function startItems(ctx: MfContext, b: number): void {
   });
   // A single host keeps the piece, because the choice factors reuse its memory.
   if (ctx.hosts.length > 1) ctx.pieces(itemSumsPiece).drop(b);
-  copyWarmStartRows(ctx, 'item', b, { rows, scale: readResult(ctx, 'scale') });
+  copyWarmStartRows(ctx, 'item', b, { rows, unit: 1 / Math.sqrt(readResult(ctx, 'scale')) });
   if (!options.bias) return;
   const biases = viewItemBiases(ctx, b);
   kernels.rows_repack(count, 4, rowBytes, 4, rows + 4, biases.byteOffset);
@@ -185,7 +184,7 @@ function startUsers(ctx: SgdContext, a: number): void {
     rows,
   });
   state.scratchPool.release(scratch);
-  copyWarmStartRows(ctx, 'user', a, { rows, scale: readResult(ctx, 'scale') });
+  copyWarmStartRows(ctx, 'user', a, { rows, unit: 1 / Math.sqrt(readResult(ctx, 'scale')) });
 }
 
 /** Phases in which sgd initialises its rows. */

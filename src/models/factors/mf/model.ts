@@ -5,214 +5,165 @@
 //               c_ui = 1 + a r_ui, t_ui = 1 where r_ui > 0, else c = 1 and t = 0
 //               (Hu, Koren and Volinsky 2008)
 //   warm start  known users and items begin with the model's rows; update.ts merges the result with the model
+//   times       recent events weigh more (events.ts), and so do items that are selling now (trends.ts)
 //   solvers     sgd on a rotation schedule: src/models/factors/mf/sgd.ts
 //               als and ccd, row by row: src/models/factors/mf/rows/program.ts
 import { sumBy } from '../../../base/lists.ts';
 import { msg } from '../../../base/message.ts';
-import { minPartitions } from '../../../base/world.ts';
 import { addPartitionSums } from '../../core/solver/buffers.ts';
-import { fitRatingOffset } from '../../../data/preprocessing.ts';
-import { getLabelOffset } from '../../core/prepare/label-offset.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { improvementTolerance, type Metrics } from '../../core/options/options.ts';
 import { shiftPredictions, type NumberPredictions } from '../../core/predict/predictions.ts';
-import { run, runLocal, type TypedRun } from '../../core/train/run.ts';
-import { auditMetrics, type Session, type TrainedModel } from '../../core/model.ts';
-import { choiceRank } from './choice-sizes.ts';
-import { packCounts, packRatedUsers } from './counts.ts';
+import { runLocal } from '../../core/train/run.ts';
+import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import { gatherFromShards, hasShardedUsers, packUserRows } from './gather.ts';
-import { loadWarmStartRows } from './initial-rows.ts';
-import { chooseBlocks, readResult, type Side } from './layout.ts';
-import { checkShape } from '../../core/warm-start/warm-start-checks.ts';
+import type { Side } from './layout.ts';
+import {
+  checkShape,
+  mapIdsToModelRows,
+  throwWarmStartError,
+} from '../../core/warm-start/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
-import { resolveThenTrain } from '../../core/settings/resolver.ts';
+import { resolveThenTrain, type Resolver } from '../../core/settings/resolver.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
-import { createFactorTensors } from './factor-tensors.ts';
 import { chooseMfPartitions, estimateMfMemory, estimateMfDiskBytes } from './size-estimate.ts';
 import {
   defaultMaxIter,
   defaultTol,
   options,
-  resolveMf,
+  applyMfRules,
   resolveSolverConfig,
   listUnusedOptions,
+  type Chosen,
+  type MfOptionValues,
   type MfRequest,
 } from './options.ts';
 import {
   getMfFacts,
-  getFitSettings,
+  isImplicitModel,
   mfState,
+  minLikedRating,
   packRows,
   ratingFactors,
   packedRowBytes,
-  shiftMfFacts,
-  type ChoiceFacts,
   type MfFacts,
 } from './packed.ts';
 import { mfPredict, findUsedRows } from './predict.ts';
-import { listDeclaredTensors } from '../../store/stored.ts';
-import { idTensors } from '../../core/save/metadata.ts';
-import { evaluateRanking } from './evaluate-ranking.ts';
-import { rankingTopK, rankingMetrics } from './ranking.ts';
+import { evaluateRanking, scoreTestUsers } from './evaluate-ranking.ts';
+import { countSales, createDecay, measureTimeline, weighEvents, type Timeline } from './events.ts';
+import { resolveHalfLife } from './half-life.ts';
+import { likedThreshold, rankingTopK } from './ranking.ts';
 import { findSimilarItems, listRatedUsers, recommend } from './recommend.ts';
-import { mfRows } from './rows/program.ts';
-import { findSavedGrid, mfSgd } from './sgd.ts';
-import type { MfBuffers } from './buffers.ts';
-import { viewCounts } from './prepare.ts';
+import { rankedUserLimit, sampleTestUsers } from './test-users.ts';
+import { trainBatch } from './train-batch.ts';
+import { applyTrends, readSales, removeTrends } from './trends.ts';
 
 export type { MfFacts } from './packed.ts';
 
-/** Warns if all ratings are equal: there is no negative feedback, and all predictions would be this number. */
-function warnIfRatingsEqual(
+async function resolve(
   session: Session,
-  { minimum, maximum, count, labelOffset = 0 }: Ratings,
-  implicit: boolean,
-): void {
-  if (implicit || minimum !== maximum || count < 2) return;
-  const problem = `all ratings are ${Number((minimum + labelOffset).toPrecision(6))}: this is implicit feedback`;
-  session.warn(msg`${problem}, which needs --implicit; without it all predictions are equal`);
+  request: TrainRequest<Ratings, MfOptionValues, MfFacts>,
+  resolver: Resolver<Chosen>,
+): Promise<Timeline | undefined> {
+  const options = applyMfRules(request, resolver);
+  if (!request.data.hasTimes) return undefined;
+  const timeline = await measureTimeline(session, request.data);
+  await resolveHalfLife(session, { ...request, options }, { resolver, timeline });
+  return timeline;
 }
 
-/** Warns if the ratings have lost their differences, because they could not get an offset. */
-function warnIfRatingsRounded(session: Session, data: Ratings): void {
-  if (fitRatingOffset(data) === undefined) return;
-  const mean = Number((data.mean + getLabelOffset(data)).toPrecision(6));
-  const problem = `ratings near ${mean} lose precision as 32-bit floats`;
-  session.warn(`${problem}, also in scores: subtract a constant from them`);
-}
-
-/** Metrics of the test set: errors of explicit ratings, and how well recommendations rank. */
-function testMetrics({ buffers }: TypedRun<MfBuffers>, rmse: number | undefined): Metrics {
-  return {
-    ...(rmse !== undefined && { rmse }),
-    ...rankingMetrics([...buffers.ranking], rankingTopK),
-  };
-}
-
-/** Counts the ratings of each item, and marks users with ratings: recommendations need both besides the factors. */
-async function packCountFacts(session: Session, { buffers }: TypedRun<MfBuffers>, data: Ratings) {
-  if (session.world.rank > 0) return {};
-  const itemRatings = await packCounts(viewCounts({ data, buffers }, 'item'));
-  // With text ids, every user has ratings.
-  if (data.userIds !== undefined) return { itemRatings };
-  return { itemRatings, userRated: await packRatedUsers(viewCounts({ data, buffers }, 'user')) };
-}
-
-/** The lowest and the highest rating, including those of a warm start's model. */
-function findRange({ minimum, maximum }: Ratings, from: TrainedModel<MfFacts> | undefined) {
-  const saved = from ? getMfFacts(from) : { minimum, maximum };
-  return [Math.min(minimum, saved.minimum), Math.max(maximum, saved.maximum)] as const;
-}
-
-/** Facts that models of both explicit and implicit ratings have. */
-function createBaseFacts(
-  { data, from }: MfRequest,
-  { nComponents, bias }: Pick<MfFacts, 'nComponents' | 'bias'>,
-  { implicit, mean }: { readonly implicit: boolean; readonly mean: number },
-): MfFacts {
-  const { users, items, userBase, itemBase, labelOffset, legacyTypes } = data;
-  const [minimum, maximum] = implicit ? [0, 1] : findRange(data, from);
-  const ids = { users, items, userBase, itemBase, ...(legacyTypes && { legacyTypes }) };
-  const facts = { mean, ...ids, minimum, maximum, nComponents, bias };
-  if (labelOffset === undefined) return facts;
-  const scaling = { labelOffset, labelScale: maximum - minimum || 1 };
-  return { ...shiftMfFacts(facts, labelOffset), ...scaling };
-}
-
-async function trainBatch(session: Session, request: MfRequest) {
-  const { data, test, randomState, audit, from } = request;
-  const blocks =
-    request.options.blocks ||
-    (await findSavedGrid(session, data.count)) ||
-    chooseBlocks(data.count, session.world.size);
-  const config = resolveSolverConfig({ ...request, options: { ...request.options, blocks } });
-  const { solver, options: baseOptions } = config;
-  if (from === undefined) warnIfRatingsEqual(session, data, baseOptions.implicit);
-  warnIfRatingsRounded(session, data);
-  const options = {
-    ...baseOptions,
-    ...(from !== undefined && { from: loadWarmStartRows(session, from, data) }),
-  };
-  const partitions = session.host.threads;
-  const program = solver === 'sgd' ? mfSgd : mfRows;
-  const work = { data, partitions, tasks: Math.max(blocks, minPartitions) };
-  const runResult = await run<MfBuffers>(session, program, {
-    ...work,
-    randomState,
-    audit,
-    options,
+/** Trains on the ratings, and adds the result to the model of a warm start unless they include its own. */
+async function trainFactors(session: Session, request: MfRequest) {
+  const { data, test } = request;
+  const trainAnew = async (own: MfRequest) => ({
+    ...(await trainBatch(session, own)),
+    isAdded: false,
   });
-  const readCell = (name: Parameters<typeof readResult>[1]) => readResult(runResult, name);
-  const implicit = 'confidence' in options && options.confidence > 0;
-  const { columns } = data;
-  const baseFacts = createBaseFacts(request, options, { implicit, mean: readCell('mean') });
-  const deviation = readCell('scale') || 1;
-  const choices: ChoiceFacts = { nComponents: choiceRank({ data, options }), deviation };
-  const facts: MfFacts = implicit ? baseFacts : { ...baseFacts, choices };
-  const fit = {
-    lambda: readCell('lambda'),
-    confidence: implicit ? options.confidence : 0,
-    shrinkage: solver === 'sgd' ? options.shrinkage : 0,
-    mean: data.mean,
-  };
-  const factors = createFactorTensors(
-    { session, run: runResult, data, chosen: config },
-    listDeclaredTensors(mfState, facts, {}),
-  );
-  // By default als and ccd stop before convergence on purpose, to avoid overfitting. That is not a failure.
-  const convergedFallback = request.maxIter === undefined ? null : false;
-  const convergence =
-    'tol' in options
-      ? {
-          converged: readCell('converged') === 1 || convergedFallback,
-          tol: options.tol,
-          nIter: readCell('passes'),
-        }
-      : // SGD has no stopping criterion: its step size decays to 0, and its distance from the optimum is unknown.
-        { converged: null, tol: null, nIter: options.maxIter };
-  return {
-    run: runResult,
-    facts: {
-      ...facts,
-      ...(columns !== undefined && { columns }),
-      ...(await packCountFacts(session, runResult, data)),
-      fit,
-    },
-    tensors: [...factors, ...idTensors(data)],
-    objective: readCell('objective'),
-    metrics: {
-      ...(!implicit && { trainRmse: readCell('rmse') }),
-      ...auditMetrics(runResult),
-      ...(test !== undefined &&
-        testMetrics(runResult, implicit ? undefined : readCell('testRmse'))),
-    },
-    ...convergence,
-  };
-}
-
-async function train(session: Session, request: MfRequest): Promise<FitResult<MfFacts>> {
-  const { data, test, from } = request;
-  if (from === undefined) return trainBatch(session, request);
+  if (request.from === undefined) return trainAnew(request);
+  const from = removeTrends(session.host.arena, request.from);
   const { nComponents, bias, implicit } = resolveSolverConfig(request).options;
   checkShape(from, 'nComponents', nComponents);
   checkShape(from, 'bias', bias);
   const { copyRatings, planUpdate } = await import('./update.ts');
   const merge = await planUpdate(session, from, data);
-  if (merge === undefined) return trainBatch(session, request);
-  checkShape({ facts: { implicit: getFitSettings(from).confidence > 0 } }, 'implicit', implicit);
-  const seen = copyRatings(session.host.arena, data);
-  const batch = await trainBatch(session, { ...request, test: undefined });
+  if (merge === undefined) return trainAnew({ ...request, from });
+  checkShape({ facts: { implicit: isImplicitModel(from) } }, 'implicit', implicit);
+  if (request.from.facts.recency && !data.hasTimes)
+    throwWarmStartError(
+      'the model was trained with times',
+      msg`give those of the batch with --time`,
+    );
+  if (!request.from.facts.recency && data.hasTimes)
+    throwWarmStartError(
+      'the model was trained without times',
+      msg`remove --time, or train on all events`,
+    );
+  const seen = implicit ? undefined : copyRatings(session.host.arena, data);
+  const batch = await trainBatch(session, {
+    ...request,
+    from,
+    test: undefined,
+    isUpdate: implicit,
+  });
   const trained = await merge({ model: 'mf', facts: batch.facts, tensors: batch.tensors });
   const rmse = async (ratings: Ratings) => (await evaluate(session, trained, ratings))['rmse']!;
   const metrics = {
     ...batch.metrics,
-    ...(!implicit && seen && { trainRmse: await rmse(seen) }),
+    ...(seen && { trainRmse: await rmse(seen) }),
     ...(!implicit && test && { rmse: await rmse(test) }),
-    ...(test &&
-      seen &&
-      (await evaluateRanking(session, trained, { data: test, seen, top: rankingTopK }))),
   };
-  return { ...batch, facts: trained.facts, tensors: trained.tensors, metrics };
+  return { ...batch, facts: trained.facts, tensors: trained.tensors, metrics, isAdded: true };
+}
+
+async function trainWithTimes(
+  session: Session,
+  request: MfRequest,
+  { timeline, minRating }: { readonly timeline: Timeline; readonly minRating: number },
+) {
+  const { arena } = session.host;
+  const { data, from, options } = request;
+  const saved = from?.facts.recency;
+  const latest = Math.max(timeline.latest, saved?.latest ?? -Infinity);
+  const recency = { halfLife: options.halfLife!, latest };
+  const sales = await countSales(session, data, { ...recency, minRating });
+  const weigh = options.implicit ? createDecay(recency, timeline.sample) : undefined;
+  const weighted = await weighEvents(session, data, weigh);
+  const fit = await trainFactors(session, { ...request, data: weighted });
+  if (from && saved && fit.isAdded) {
+    const { recent, all } = readSales(arena, from);
+    const decay = 2 ** ((saved.latest - latest) / recency.halfLife);
+    mapIdsToModelRows(from, data, 'item').forEach((row, item) => {
+      sales.recent[item]! += decay * (recent[row] ?? 0);
+      sales.all[item]! += all[row] ?? 0;
+    });
+  }
+  const trained = { model: 'mf', facts: fit.facts, tensors: fit.tensors };
+  const { facts, tensors } = applyTrends(arena, trained, sales, recency);
+  return { ...fit, facts, tensors };
+}
+
+async function train(
+  session: Session,
+  request: MfRequest,
+  timeline: Timeline | undefined,
+): Promise<FitResult<MfFacts>> {
+  const { data, test, from } = request;
+  const { implicit } = request.options;
+  const isAlike = from !== undefined && isImplicitModel(from) === implicit;
+  const minRating = isAlike ? minLikedRating(from) : likedThreshold(data, implicit);
+  const limit = rankedUserLimit(data.items, implicit);
+  // The users are taken first, because the training rewrites the ratings.
+  const sample =
+    test && (await sampleTestUsers(session, { data: test, seen: data }, { minRating, limit }));
+  const { isAdded: _, ...fit } = timeline
+    ? await trainWithTimes(session, request, { timeline, minRating })
+    : await trainFactors(session, request);
+  if (sample === undefined) return fit;
+  const trained = { model: 'mf', facts: fit.facts, tensors: fit.tensors };
+  const mark = session.host.arena.mark();
+  const ranking = await scoreTestUsers(session, trained, { sample, k: rankingTopK });
+  session.host.arena.release(mark);
+  return { ...fit, metrics: { ...fit.metrics, ...ranking } };
 }
 
 /**
@@ -259,6 +210,8 @@ async function evaluate(
   trained: TrainedModel<MfFacts>,
   data: Ratings,
 ): Promise<Metrics> {
+  // Scores of implicit feedback are no estimates of the counts.
+  if (isImplicitModel(trained)) return {};
   const runResult = await runPredict(session, trained, data, false);
   const shards = await gatherFromShards(session, data, addPartitionSums(runResult.buffers.sums, 2));
   const [squares = 0, absolutes = 0] = [0, 1].map((i) => sumBy(shards, (sums) => sums[i]!));
@@ -299,7 +252,7 @@ export const mf = defineModel<'ratings', typeof options, MfFacts>({
   spreads: () => true,
   writes: estimateMfDiskBytes,
   linkedSettings: [['maxIter', 'epochs']],
-  train: resolveThenTrain(resolveMf, train),
+  train: resolveThenTrain(resolve, train),
   // Training evaluates the test ratings itself.
   test: false,
   evaluate,

@@ -15,6 +15,7 @@ import {
 } from '../../../engine/memory/bindings/models/mf-plan.ts';
 import type { UserRating, Session, TrainedModel } from '../../core/model.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
+import { computeSlope } from './choices.ts';
 import {
   getMfFacts,
   getFitSettings,
@@ -124,7 +125,8 @@ export function sumNewUserChoices(
   });
   const descriptor = allocateStruct(arena, PartRatings, { starts, ends: starts + 4, ids, values });
   const { mean = 0 } = getFitSettings(trained);
-  const unit = getMfFacts(trained).choices?.deviation ?? 1;
+  const { choices, minimum } = getMfFacts(trained);
+  const unit = choices?.deviation ?? 1;
   const rowBytes = packedRowBytes(rankingFactors(trained));
   callKernel(session.host, 'mf_choice_rows', {
     n: users.length,
@@ -135,5 +137,6 @@ export function sumNewUserChoices(
     part: descriptor,
     own: to,
     others: items,
+    slope: computeSlope({ mean, minimum }, unit),
   });
 }

@@ -11,7 +11,7 @@ import {
   number,
   type OptionValues,
 } from '../../core/options/options.ts';
-import type { Session, TrainRequest } from '../../core/model.ts';
+import type { TrainRequest } from '../../core/model.ts';
 import type { Resolved, Resolver } from '../../core/settings/resolver.ts';
 import { maxBlocks } from '../../core/parallel/rotation.ts';
 import type { MfOptions } from './layout.ts';
@@ -70,6 +70,14 @@ export const options = {
     max: 1e9,
     defaultText: '1 / the mean count',
   }),
+  halfLife: number(
+    'with --time: the age at which an event counts half, in days for dates and Unix times',
+    {
+      above: 0,
+      max: 1e38,
+      defaultText: 'chosen on the latest events',
+    },
+  ),
   subspace: integer('als, ccd: number of factors solved jointly, a multiple of 4; 0: automatic', {
     default: 0,
     min: 0,
@@ -102,7 +110,7 @@ export type MfOptionValues = OptionValues<typeof options>;
 type Solver = keyof typeof defaultMaxIter;
 
 /** The solver adapts `relativeLambda` and `maxShrinkage` to the noise. --lambda and --shrinkage replace them. */
-type Chosen = { readonly implicit: boolean; readonly solver: Solver } & Readonly<
+export type Chosen = { readonly implicit: boolean; readonly solver: Solver } & Readonly<
   Record<
     | 'nComponents'
     | 'epochs'
@@ -113,9 +121,13 @@ type Chosen = { readonly implicit: boolean; readonly solver: Solver } & Readonly
     | 'maxShrinkage',
     number
   >
-> & { readonly lambda: number | undefined };
+> &
+  Readonly<Record<'lambda' | 'halfLife', number | undefined>>;
 
-export type MfRequest = TrainRequest<Ratings, Resolved<MfOptionValues, Chosen>, MfFacts>;
+/** `isUpdate`: see `RowsOptions`. */
+export type MfRequest = TrainRequest<Ratings, Resolved<MfOptionValues, Chosen>, MfFacts> & {
+  readonly isUpdate?: boolean;
+};
 
 /**
  * Every rating updates its user and its item, so more ratings per row need shorter steps. The
@@ -168,12 +180,11 @@ export function addDefaults(values: MfOptionValues, data: Ratings): MfRequest['o
   };
 }
 
-/** Chooses the settings that the solver reads. */
-export function resolveMf(
-  _: Session,
+/** Chooses the settings that the solver reads, and returns the options of a training without a warm start. */
+export function applyMfRules(
   { data, options: values, from, maxIter }: TrainRequest<Ratings, MfOptionValues, MfFacts>,
   resolver: Resolver<Chosen>,
-): void {
+): MfRequest['options'] {
   const saved = from && !data.areEvents ? getFitSettings(from).confidence > 0 : undefined;
   const defaults = addDefaults({ ...values, implicit: values.implicit ?? saved }, data);
   const { implicit, solver, epochs, lambda, relativeLambda, confidence } = defaults;
@@ -186,10 +197,11 @@ export function resolveMf(
   else resolver.applyRule('mf-penalty', { lambda });
   if (implicit) resolver.followUnits({ confidence: 1 / (data.mean || 1) });
   if (implicit) resolver.applyRule('mf-feedback', { confidence });
-  if (solver !== 'sgd') return;
+  if (solver !== 'sgd') return defaults;
   const { learningRate, maxHalvings, maxShrinkage } = defaults;
   resolver.applyRule('mf-steps', { learningRate, maxHalvings });
   if (values.shrinkage === undefined) resolver.applyRule('mf-penalty', { maxShrinkage });
+  return defaults;
 }
 
 /** Options that all solvers share. */
@@ -205,7 +217,7 @@ function createCommonOptions({ options: values, maxIter, test }: MfRequest): MfO
     maxHalvings: values.maxHalvings,
     blocks: values.blocks,
     maxIter: maxIter ?? values.epochs,
-    test,
+    test: implicit ? undefined : test,
     implicit,
   };
 }
@@ -220,7 +232,8 @@ function checkOptions({ options: values, data }: MfRequest): void {
   }
   if (implicit && solver !== 'als')
     fail(msg`--implicit needs --solver als`, msg`--solver ${solver}`);
-  if (implicit && data.minimum < 0) {
+  // Events with times still have their returns.
+  if (implicit && data.minimum < 0 && !(data.hasTimes && data.mean > 0)) {
     fail(msg`with --implicit, every rating must be a non-negative count`, `${data.minimum}`);
   }
   if (values.subspace % 4 !== 0) {
@@ -239,6 +252,7 @@ export function resolveSolverConfig(request: MfRequest) {
     byRow: true,
     solver,
     confidence: values.implicit ? values.confidence : 0,
+    ...(request.isUpdate && { isUpdate: true }),
     nonNegative: values.nonNegative,
     subspace: values.subspace,
     tol: request.tol ?? defaultTol,
@@ -255,6 +269,7 @@ export function listUnusedOptions(
 ): Unused<keyof MfOptionValues> {
   const { implicit, solver } = addDefaults(options, data);
   const confidence = !implicit && msg`without --implicit`;
+  const halfLife = !data.hasTimes && msg`without --time`;
   if (solver === 'sgd') {
     const reason = msg`without --solver als or ccd`;
     return {
@@ -263,6 +278,7 @@ export function listUnusedOptions(
       continuation: reason,
       tol: reason,
       confidence,
+      halfLife,
       schedule: msg`without --solver ccd`,
     };
   }
@@ -273,6 +289,7 @@ export function listUnusedOptions(
     shrinkage: reason,
     blocks: reason,
     confidence,
+    halfLife,
     schedule: solver === 'als' && msg`without --solver ccd`,
     bias: implicit && msg`with --implicit`,
     continuation: implicit && msg`with --implicit`,

@@ -19,6 +19,9 @@ export type ChoiceFacts = {
   readonly deviation: number;
 };
 
+/** Describes the trends of a model that was trained with times: see trends.ts. Both are in the unit of the times. */
+export type Recency = Readonly<Record<'halfLife' | 'latest', number>>;
+
 /** Facts about a factorization in model.json. */
 export type MfFacts = Pick<
   Ratings,
@@ -36,6 +39,7 @@ export type MfFacts = Pick<
   readonly bias: boolean;
   /** Absent in implicit models and models saved by older versions. Those rank items by predicted rating. */
   readonly choices?: ChoiceFacts;
+  readonly recency?: Recency;
   /** Absent in models of older versions: see `getFitSettings`. */
   readonly fit?: FitSettings;
   /** The number of ratings of each item, and which users have any, packed by counts.ts. */
@@ -69,6 +73,12 @@ export function mfState(stored: StateRules): void {
     stored.floats('userBias', [users]);
     stored.floats('itemBias', [items]);
   }
+  const recency = stored.fact('recency') as Recency | undefined;
+  if (recency !== undefined) {
+    const isValid = recency?.halfLife > 0 && Number.isFinite(recency.latest);
+    stored.check(isValid, '"recency" must have a positive "halfLife" and a time "latest"');
+    stored.floats('itemSales', [items, 3]);
+  }
   const choices = stored.fact('choices') as ChoiceFacts | undefined;
   if (choices === undefined) return;
   stored.floats('userChoices', [users, choices.nComponents]);
@@ -93,6 +103,9 @@ export function getFitSettings(trained: TrainedModel<MfFacts>): FitSettings {
   if (isImplicit) return { lambda: 0.02, confidence: 40, shrinkage: 0 };
   return { lambda: (0.05 * (maximum - minimum)) / 4, confidence: 0, shrinkage: 0 };
 }
+
+export const isImplicitModel = (trained: TrainedModel<MfFacts>): boolean =>
+  getFitSettings(trained).confidence > 0;
 
 export function minLikedRating(trained: TrainedModel<MfFacts>): number {
   const { minimum, maximum, mean } = getMfFacts(trained);

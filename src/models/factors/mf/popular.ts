@@ -1,9 +1,12 @@
 // The recommendations for unknown users: the items that an average user is most likely to choose and to like.
+// With times, they are the recent best sellers.
 import type { ScoredItem, Session, TrainedModel } from '../../core/model.ts';
-import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
 import { getTensorReader } from '#node/models/store/on-disk-rows';
 import { tensorSize } from '../../store/tensors.ts';
+import { findTensor } from '../../core/warm-start/axes.ts';
+import { loadTensor } from './initial-rows.ts';
+import { readSales } from './trends.ts';
 import {
   getMfFacts,
   rankingFactors,
@@ -28,7 +31,8 @@ function loadRowsToAverage(
   { tensors }: TrainedModel<MfFacts>,
   name: string,
 ) {
-  const tensor = tensors.find((candidate) => candidate.name === name)!;
+  // A model of only some users has the mean of all (evaluate-ranking.ts).
+  const tensor = findTensor({ tensors }, `mean ${name}`) ?? findTensor({ tensors }, name)!;
   const { files, at } = tensor;
   const { rows, rowBytes } = tensorSize(tensor);
   if (files === undefined) return { at, count: rows };
@@ -58,7 +62,7 @@ function scoreItems(
   );
   const [means, scores] = [arena.allocate(nComponents * 8), arena.allocate(items * 16)];
   const average = loadRowsToAverage(session, trained, tensors.user);
-  const itemRows = tensorAddress(trained, tensors.item);
+  const itemRows = loadTensor(arena, trained, tensors.item);
   callKernel(session.host, 'mf_liked', {
     users: average.count,
     items,
@@ -67,7 +71,7 @@ function scoreItems(
     counts,
     userRows: average.at,
     itemRows,
-    itemBias: bias ? tensorAddress(trained, 'itemBias') : 0,
+    itemBias: bias ? loadTensor(arena, trained, 'itemBias') : 0,
     mean: means,
     scores,
   });
@@ -87,9 +91,12 @@ function getAverageScores(
   const cached = scoreCache.get(trained.facts);
   if (cached !== undefined) return cached;
   const ratings = scoreItems(session, trained, { factors: ratingFactors(trained), counts });
-  const ranking = getMfFacts(trained).choices
-    ? scoreItems(session, trained, { factors: rankingFactors(trained), counts: 0 })
-    : ratings;
+  const { choices, recency } = getMfFacts(trained);
+  const ranking = recency
+    ? Float32Array.from(readSales(session.host.arena, trained).recent)
+    : choices
+      ? scoreItems(session, trained, { factors: rankingFactors(trained), counts: 0 })
+      : ratings;
   scoreCache.set(trained.facts, { ranking, ratings });
   return { ranking, ratings };
 }

@@ -4,9 +4,9 @@ import { SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { upTo } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { forEachRange, runToCompletion, type Steps } from '../../../base/steps.ts';
+import { forEachRange, mapInSteps, runToCompletion, type Steps } from '../../../base/steps.ts';
 import { allocateFilled, allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
-import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
+import { findTensor } from '../../core/warm-start/axes.ts';
 import type {
   SimilarItemsRequest,
   UserRating,
@@ -14,13 +14,17 @@ import type {
   ScoredItem,
   RecommendRequest,
   Session,
+  Tensor,
   TrainedModel,
 } from '../../core/model.ts';
 import { readLocalRows } from '../../store/windows.ts';
 import { loadItemCounts, unpackRatedUsers } from './counts.ts';
+import { loadTensor } from './initial-rows.ts';
+import { removeTrends } from './trends.ts';
 import { solveNewUserRows, sumNewUserChoices } from './new-users.ts';
 import {
   getMfFacts,
+  isImplicitModel,
   packRows,
   packRowsInSteps,
   rankingFactors,
@@ -33,8 +37,12 @@ import { findPopularItems } from './popular.ts';
 import { predictRatings, type Scorer } from './predict.ts';
 import { readList, scanItems, searchUsers, type ItemSearch, type Scorers } from './top-items.ts';
 
-/** Builds a u8 mask of the items with fewer than `minRatings` ratings. Models of earlier versions lack the counts. */
-async function markRareItems(session: Session, trained: TrainedModel<MfFacts>, minRatings: number) {
+/** Builds a u8 mask of the items that are excluded, or have too few ratings. Models of earlier versions lack the counts. */
+async function markBarredItems(
+  session: Session,
+  trained: TrainedModel<MfFacts>,
+  { leastRatings: minRatings, excluded = [] }: Pick<RecommendRequest, 'leastRatings' | 'excluded'>,
+) {
   const { arena, kernels } = session.host;
   const { items, bias } = getMfFacts(trained);
   const { itemRatings } = trained.facts;
@@ -45,9 +53,17 @@ async function markRareItems(session: Session, trained: TrainedModel<MfFacts>, m
   }
   const counts = itemRatings === undefined ? 0 : await loadItemCounts(session, trained, items);
   if (counts !== 0) kernels.mf_rare(items, Math.max(minRatings, 1), counts, marks);
-  else if (bias) kernels.mf_rare(items, 1, tensorAddress(trained, 'itemBias'), marks);
+  else if (bias) kernels.mf_rare(items, 1, loadTensor(arena, trained, 'itemBias'), marks);
   else arena.wipe(marks, items);
+  for (let i = 0; i < excluded.length; i++) arena.u8[marks + excluded[i]!] = 1;
   return { marks, counts };
+}
+
+function hasNonzeroRow({ host }: Session, tensor: Tensor | undefined, user: number): boolean {
+  if (tensor === undefined) return false;
+  const { bytes } = readLocalRows(host.arena, tensor, { first: user, last: user + 1 });
+  // The last byte of a float has its sign.
+  return bytes.some((byte, at) => (at % 4 === 3 ? byte & 127 : byte) !== 0);
 }
 
 /**
@@ -55,7 +71,7 @@ async function markRareItems(session: Session, trained: TrainedModel<MfFacts>, m
  * versions do not record this, so an all-zero row counts as a gap.
  */
 async function createRatedPredicate(
-  { host }: Session,
+  session: Session,
   trained: TrainedModel<MfFacts>,
 ): Promise<(user: number) => boolean> {
   const { users } = getMfFacts(trained);
@@ -64,12 +80,8 @@ async function createRatedPredicate(
     return (user) => rated[user] === 1;
   }
   if (trained.tensors.some(({ name }) => name === 'userIds')) return () => true;
-  const userTensors = trained.tensors.filter(({ name }) => name === 'users' || name === 'userBias');
-  return (user) =>
-    userTensors.some((tensor) => {
-      const { bytes } = readLocalRows(host.arena, tensor, { first: user, last: user + 1 });
-      return new Float32Array(bytes.slice().buffer).some((value) => value !== 0);
-    });
+  const userTensors = ['users', 'userBias'].map((name) => findTensor(trained, name));
+  return (user) => userTensors.some((tensor) => hasNonzeroRow(session, tensor, user));
 }
 
 /** The rows of all users that have ratings in the training data. */
@@ -128,13 +140,18 @@ function* packBoth(
   const ranking = getMfFacts(trained).choices
     ? yield* packScorer(session, trained, rankingFactors(trained), { users })
     : ratings;
-  const locateNewRows = ({ items, users: first, rowBytes }: Scorer) => {
-    return { items, to: first + known.length * rowBytes };
-  };
-  if (newUsers.length > 0) {
-    solveNewUserRows(session, trained, newUsers, locateNewRows(ratings));
-    if (ranking !== ratings) sumNewUserChoices(session, trained, newUsers, locateNewRows(ranking));
-  }
+  if (newUsers.length === 0) return { ratings, ranking };
+  const fitted = removeTrends(session.host.arena, trained);
+  const factors = rankingFactors(trained);
+  const items =
+    fitted === trained
+      ? ranking.items
+      : yield* packRowsInSteps(session, fitted, 'item', { factors });
+  const locate = ({ users: first, rowBytes }: Scorer) => first + known.length * rowBytes;
+  const ratingItems = ranking === ratings ? items : ratings.items;
+  solveNewUserRows(session, trained, newUsers, { items: ratingItems, to: locate(ratings) });
+  if (ranking !== ratings)
+    sumNewUserChoices(session, trained, newUsers, { items, to: locate(ranking) });
   return { ratings, ranking };
 }
 
@@ -198,32 +215,57 @@ function selectPopular(popular: readonly ScoredItem[], known: ArrayLike<number>,
   return head.filter(({ item }) => !excluded.has(item)).slice(0, top);
 }
 
+/** One rating of each item: the last one, or the sum of the counts if that is positive. */
+function mergeRatings(ratings: readonly UserRating[], isImplicit: boolean): UserRating[] {
+  const merged = new Map<number, number>();
+  for (const { item, rating } of ratings)
+    merged.set(item, rating + (isImplicit ? (merged.get(item) ?? 0) : 0));
+  const all = Array.from(merged, ([item, rating]) => ({ item, rating }));
+  return isImplicit ? all.filter(({ rating }) => rating > 0) : all;
+}
+
+/** Says whose list each user gets. Without a positive count, the factors of implicit feedback are 0 and rank nothing. */
+async function classifyUsers(
+  session: Session,
+  trained: TrainedModel<MfFacts>,
+  users: RecommendRequest['users'],
+) {
+  const [isRated, isImplicit] = [
+    await createRatedPredicate(session, trained),
+    isImplicitModel(trained),
+  ];
+  const factors = findTensor(trained, 'users');
+  const isKnown = (user: number) =>
+    user >= 0 && isRated(user) && (!isImplicit || hasNonzeroRow(session, factors, user));
+  const classify = (index: number) => {
+    const { user, known, ratings: given = [] } = users[index]!;
+    if (given.length === 0)
+      return { kind: isKnown(user) ? 'known' : 'unknown', user, known, ratings: given } as const;
+    const ratings = mergeRatings(given, isImplicit);
+    const rated = [...Array.from(known), ...given.map(({ item }) => item)];
+    return { kind: ratings.length > 0 ? 'new' : 'unknown', user, known: rated, ratings } as const;
+  };
+  return runCooperatively(mapInSteps(users.length, 100, classify), session.signal);
+}
+
 /** The best items of every user; for unknown users the most popular ones. */
 export async function recommend(
   session: Session,
   trained: TrainedModel<MfFacts>,
-  { users, top, leastRatings }: RecommendRequest,
+  request: RecommendRequest,
 ): Promise<readonly Recommendations[]> {
+  const { top } = request;
   const { items: itemCount, labelOffset } = getMfFacts(trained);
-  const isRated = await createRatedPredicate(session, trained);
-  const kinds = users.map(({ user, ratings = [] }) => {
-    if (ratings.length > 0) return 'new';
-    return user >= 0 && isRated(user) ? 'known' : 'unknown';
-  });
-  const select = (kind: (typeof kinds)[number]) => users.filter((_, i) => kinds[i] === kind);
+  const users = await classifyUsers(session, trained, request.users);
+  const select = (kind: (typeof users)[number]['kind']) =>
+    users.filter((user) => user.kind === kind);
   const [knownUsers, newUsers, unknownUsers] = [select('known'), select('new'), select('unknown')];
   const requested = {
     known: knownUsers.map(({ user }) => user),
-    newUsers: newUsers.map(({ ratings = [] }) => ratings),
+    newUsers: newUsers.map(({ ratings }) => ratings),
   };
-  const excluded = [
-    ...knownUsers.map(({ known }) => known),
-    ...newUsers.map(({ known, ratings = [] }) => [
-      ...Array.from(known),
-      ...ratings.map(({ item }) => item),
-    ]),
-  ];
-  const { marks, counts } = await markRareItems(session, trained, leastRatings);
+  const excluded = [...knownUsers, ...newUsers].map(({ known }) => known);
+  const { marks, counts } = await markBarredItems(session, trained, request);
   const search = { itemCount, marks, top: Math.min(top, itemCount) };
   const getList = await searchLists(session, trained, search, { requested, excluded });
   const maxExcluded = unknownUsers.reduce((max, { known }) => Math.max(max, known.length), 0);
@@ -233,7 +275,7 @@ export async function recommend(
   const next = { known: 0, new: knownUsers.length };
   const collectLists = (first: number, last: number) => {
     for (let i = first; i < last; i++) {
-      const kind = kinds[i]!;
+      const { kind } = users[i]!;
       if (kind === 'unknown')
         results.push({ known: false, items: selectPopular(popular, users[i]!.known, top) });
       else results.push({ known: true, items: getList(next[kind]++) });
@@ -252,7 +294,7 @@ export async function recommend(
 export async function findSimilarItems(
   session: Session,
   trained: TrainedModel<MfFacts>,
-  { items: requested, top, leastRatings }: SimilarItemsRequest,
+  { items: requested, top, ...barring }: SimilarItemsRequest,
 ): Promise<readonly (readonly ScoredItem[])[]> {
   const { arena } = session.host;
   const factors = rankingFactors(trained);
@@ -268,7 +310,7 @@ export async function findSimilarItems(
     const scale = square > 0 ? 1 / Math.sqrt(square) : 0;
     for (let k = skip; k < row.length; k++) row[k]! *= scale;
   }
-  const { marks } = await markRareItems(session, trained, leastRatings);
+  const { marks } = await markBarredItems(session, trained, barring);
   const search = { itemCount: factors.items, marks, top: Math.min(top, factors.items) };
   return requested.map((item) => {
     const previousMark = arena.u8[marks + item]!;

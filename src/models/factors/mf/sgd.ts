@@ -21,7 +21,6 @@
 // Four ratings of one user are one mini-batch.
 import { SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
-import { limits } from '../../../base/limits.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { createCosts, type Costs } from '../../../engine/scheduler/costs.ts';
 import {
@@ -60,13 +59,10 @@ import { findStratum } from '../../core/parallel/rotation.ts';
 import { forwardItems, listPassRounds } from './rotation.ts';
 import { inboxPieces } from './redistribute.ts';
 import type { MfState, SgdContext, SgdScheduler } from './context.ts';
-import { writePopularItems, rankGridPart, sumRankingMetrics } from './rank-phases.ts';
-import { rankerBytes, rankingTopK } from './ranking.ts';
 import type { Session } from '../../core/model.ts';
 import {
   getPartIds,
   ensurePiece,
-  gatherItemRows,
   getPartRows,
   describeCheckpointRows,
   sidePieces,
@@ -209,7 +205,6 @@ const phases = {
   },
   blocks: processBlock,
   penalties: addPenalties,
-  rank: rankGridPart,
 };
 const run: PhaseRunner<typeof phases> = runPhase;
 
@@ -270,12 +265,6 @@ function* finish(ctx: SgdScheduler, costs: Costs): PhaseSteps<void> {
   const { grid } = mfShape(ctx);
   const loss = yield* runStrata(ctx, costs);
   yield* run('penalties', onParts(ctx, grid));
-  if (ctx.options.test !== undefined) {
-    yield* gatherItemRows(ctx, 'itemChoices');
-    writePopularItems(ctx);
-    yield* run('rank', onParts(ctx, grid));
-    sumRankingMetrics(ctx);
-  }
   const scale = readResult(ctx, 'scale');
   const squares = scale * scale * loss;
   const penalty = scale * sumCells(ctx.buffers.penalties);
@@ -320,8 +309,6 @@ export const mfSgd = defineTypedProgram({
     ...sidePieces(mfShape(setup).grid, ['s', 'Ids', 'Rates', 'Choices']),
     ...inboxPieces,
   }),
-  scratchBytes: (setup) =>
-    Math.max(limits.runScratchBytes, rankerBytes(getRatings(setup).items, rankingTopK)),
   start: (ctx) => startWorker(ctx),
   conflict: (setup, a, b) =>
     blockConflict([a, b], { grid: mfShape(setup).grid, rows: 'user', columns: 'item' }),

@@ -9,8 +9,7 @@
 //
 // Random access needs the rows of all parts in one array. A single host trains directly in that array, which avoids a
 // copy. It does so for items if there are test ratings, and for both sides with als and ccd (rows/program.ts). With
-// several hosts, each gets a copy of all item rows for the test ratings. The copy first holds the main factors, and
-// later the choice factors.
+// several hosts, each gets a copy of all item rows for the test ratings.
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { ShardedState } from '../../../engine/program/pass-state.ts';
 import type { Setup } from '../../../engine/program/program.ts';
@@ -153,25 +152,21 @@ export function getPartRows(ctx: PieceAccess, side: Side, part: number, name = `
   return { first, count: last - first, rows: ctx.pieces(name).at(part) };
 }
 
-/** The name of a set of rows, and the size of one row. */
-type RowSet = { readonly name: RowName; readonly rowBytes: number };
-
 /**
  * A virtual base address: where user 0 would be if all rows were in one array. Kernels can then address the rows of
  * part a by their global index.
  */
-export function virtualUserBase(ctx: MfContext, a: number, { name, rowBytes }: RowSet): number {
-  const { first, rows } = getPartRows(ctx, 'user', a, name);
-  return rows - first * rowBytes;
+export function virtualUserBase(ctx: MfContext, a: number): number {
+  const { first, rows } = getPartRows(ctx, 'user', a);
+  return rows - first * ctx.state.shape.rowBytes;
 }
 
 /** Copies the item rows of a worker's parts into the array of all items, and all-gathers that array. */
-function showItemRows(ctx: MfContext, worker: number, name: 'items' | 'itemChoices'): void {
-  const { grid, rowBytes: factorRowBytes } = ctx.state.shape;
-  const rowBytes = name === 'items' ? factorRowBytes : choiceRowBytes(ctx);
+function showItemRows(ctx: MfContext, worker: number): void {
+  const { grid, rowBytes } = ctx.state.shape;
   const at = ctx.buffers.shownItems.byteOffset;
   for (const part of rangeItems(splitRange(grid, ctx.workers, worker))) {
-    const { first, count, rows } = getPartRows(ctx, 'item', part, name);
+    const { first, count, rows } = getPartRows(ctx, 'item', part);
     ctx.arena.copy(at + first * rowBytes, rows, count * rowBytes);
   }
   const ends = ctx.hosts.map((_, host) => hostParts(ctx, grid, host).last);
@@ -182,7 +177,7 @@ function showItemRows(ctx: MfContext, worker: number, name: 'items' | 'itemChoic
 export const gatherPhases = { showItemRows };
 
 /** With several hosts, gives each a copy of all item rows. The item parts must be on their home hosts. */
-export function* gatherItemRows(ctx: MfScheduler, name: 'items' | 'itemChoices'): PhaseSteps<void> {
+export function* gatherItemRows(ctx: MfScheduler): PhaseSteps<void> {
   const run: PhaseRunner<typeof gatherPhases> = runPhase;
-  if (ctx.hosts.length > 1) yield* run('showItemRows', onParts(ctx, ctx.workers), name);
+  if (ctx.hosts.length > 1) yield* run('showItemRows', onParts(ctx, ctx.workers));
 }

@@ -20,6 +20,9 @@ import { mfRows } from './rows/program.ts';
 import { mfSgd } from './sgd.ts';
 import { sgdPieceBytes, pieceRowBytes } from './shards.ts';
 
+/** The trial of the half-life samples the users of larger data. */
+export const maxTrialEvents = 2 ** 20;
+
 /** Bytes of the sorted ratings, of one part of them, and of each worker's memory for sorting and solving. */
 function sortedBytes(data: Ratings, config: ReturnType<typeof resolveSolverConfig>) {
   const { count, users, items } = data;
@@ -72,6 +75,8 @@ export function estimateMfMemory(
   // A host sorts only the ratings of its own users.
   const sorted =
     data.spill === undefined ? (all * threads) / workers : overAllocation * threads * part;
+  // Ratings with times are copied (events.ts). Of those on disk, only the trial copies and sorts some.
+  const copied = data.spill ? 36 * Math.min(data.count, maxTrialEvents) : 12 * data.count;
   const factorBytes = (sharded.all * threads) / workers + sharded.copied;
   return (
     estimateBufferBytes(program, sizeEstimate, setup) +
@@ -79,6 +84,7 @@ export function estimateMfMemory(
     // Each worker has counts of its own, and several hosts also receive each other's.
     (threads + Number(hosts.length > 1)) * countBytes({ data }) +
     sorted +
+    (data.hasTimes ? (copied * threads) / workers : 0) +
     threads * scratchBytes
   );
 }

@@ -20,7 +20,7 @@ import type { MfContext, MfScheduler } from './context.ts';
 import { predictRatings } from './predict.ts';
 import { virtualUserBase, contiguousRowsAddress, gatherItemRows, gatherPhases } from './shards.ts';
 
-/** Sorts a chunk of the test set by user part, in place. Ratings of unknown users (−1) go to part 0. */
+/** Sorts a chunk of the test set by user part, in place. Ratings of unknown users go to part 0. */
 function sortTest(ctx: MfContext, index: number): void {
   const { i32 } = ctx.arena;
   const { readers, host } = ctx.state;
@@ -64,7 +64,7 @@ function measureTest(ctx: MfContext, a: number): void {
     scale: options.byRow === true ? 1 : readResult(ctx, 'scale'),
     low: -Infinity,
     high: Infinity,
-    users: virtualUserBase(ctx, a, { name: 'users', rowBytes }),
+    users: virtualUserBase(ctx, a),
     items: contiguousRowsAddress(ctx, 'items'),
     userRows: buffers.userRank.byteOffset,
     itemRows: buffers.itemRank.byteOffset,
@@ -91,7 +91,7 @@ export function* sortTestRatings(ctx: MfScheduler): PhaseSteps<void> {
 export function* computeTestError(ctx: MfScheduler, grid: number): PhaseSteps<number> {
   const { count } = ctx.options.test!;
   const { testSums } = ctx.buffers;
-  yield* gatherItemRows(ctx, 'items');
+  yield* gatherItemRows(ctx);
   yield* run('test', onParts(ctx, grid));
   let squares = 0;
   for (let cell = 0; cell < testSums.length; cell += 2) squares += testSums[cell]!;

@@ -1,4 +1,11 @@
-// Merges a warm start's result with the saved model. The solvers see only the batch, and fit each row to it alone.
+// Adds the batch of a warm start to the saved model. The solvers see only the batch.
+//
+// With implicit feedback, a fit to the batch alone would take all earlier purchases for zeros. So als fits the change of
+// the scores instead, which adds the batch to the matrix that the saved factors stand for (rows/layout.ts):
+//
+//   min Σ_(u,i) c_ui (t_ui − (p_u·q_i − p₀_u·q₀_i))² + λ (Σ_u ‖p_u − p₀_u‖² + Σ_i ‖q_i − q₀_i‖²)
+//
+// With explicit ratings, each row is fitted to the batch, and then averaged with the saved one:
 //
 //   row = (m · saved + n · trained) / (m + n)      m, n: ratings of the user or item before, and in the batch
 //
@@ -18,7 +25,7 @@ import { packCounts, packRatedUsers, loadItemCounts, unpackRatedUsers } from './
 import { loadTensor } from './initial-rows.ts';
 import { foldInChoices } from './fold-in.ts';
 import { sides, type Side } from './layout.ts';
-import { getMfFacts, getFitSettings, type MfFacts } from './packed.ts';
+import { getMfFacts, getFitSettings, isImplicitModel, type MfFacts } from './packed.ts';
 
 /** By row of the batch: its row in the saved model or −1, and its numbers of ratings before and in the batch. */
 type Counts = Readonly<Record<'known' | 'before' | 'batch', Int32Array>>;
@@ -122,7 +129,7 @@ export async function planUpdate(session: Session, from: TrainedModel<MfFacts>, 
     item.before.every((m, row) => item.batch[row]! >= requiredCount(m));
   if (isIncluded) return undefined;
   const choices = await foldInChoices(session, from, data, { user: user.known, item: item.known });
-  return async (trained: TrainedModel<MfFacts>): Promise<TrainedModel<MfFacts>> => {
+  const blendFactors = async (trained: TrainedModel<MfFacts>) => {
     const isChoice = (name: string) => name.endsWith('Choices');
     const { tensors: all } = await replicateTensors(session, trained, (name) => !isChoice(name));
     const tensors = all.filter(({ name }) => !isChoice(name));
@@ -132,6 +139,10 @@ export async function planUpdate(session: Session, from: TrainedModel<MfFacts>, 
         if (tensor) blendRows(arena, tensor, loadTensor(arena, from, name), counts[side]);
       }
     }
+    return tensors;
+  };
+  return async (trained: TrainedModel<MfFacts>): Promise<TrainedModel<MfFacts>> => {
+    const tensors = isImplicitModel(from) ? trained.tensors : await blendFactors(trained);
     const { choices: _, ...unranked } = trained.facts;
     const { mean } = getFitSettings(from);
     const facts = {

@@ -2,6 +2,7 @@
 // row one after another, ccd solves one block of all rows at a time.
 //
 //   numbers of a row        [b_u, 1, f_1 … 0…]      of items [1, b_i, f_1 … 0…]      without biases [f_1 … f_rank, 0…]
+//   in an implicit update   [p…, p₀…]               of items [q…, −q₀…]             p₀, q₀: the saved rows, which stay fixed
 //   userDeltas, itemDeltas  for ccd: changes of a block in the last phase, b numbers for each row
 //
 // Users and items are cut into G parts each, in the order of their ids. Each part has a descriptor with the addresses
@@ -25,6 +26,8 @@ export type RowsOptions = MfOptions & {
   readonly solver: 'als' | 'ccd';
   /** Confidence a of implicit feedback, c = 1 + a·r; 0: ratings are explicit. */
   readonly confidence: number;
+  /** Implicit feedback: the ratings are fitted by the change of the scores of `from`, p·q − p₀·q₀. See ../update.ts. */
+  readonly isUpdate?: boolean;
   readonly nonNegative: boolean;
   /** Number of factors per block; 0: derived from the solver and the rank, or see `usesCg`. */
   readonly subspace: number;
@@ -36,6 +39,9 @@ export type RowsOptions = MfOptions & {
   /** Approximate memory limit, in bytes, for a host's copies of other hosts' rows. */
   readonly rowCacheBytes: number;
 };
+
+/** The sign of the saved half of an update's rows. */
+export const savedSign = { user: 1, item: -1 } as const;
 
 /** Number of parts of a side, which is also the maximum number of busy threads. */
 const partsPerSide = 64;
@@ -55,6 +61,8 @@ export type RowsShape = MfShape & {
   /** `b`: number of factors per block, a multiple of 4. `blocks`: number of blocks. */
   readonly b: number;
   readonly blocks: number;
+  /** The leading blocks that are trained. */
+  readonly solvedBlocks: number;
   /** True if the first passes use only an eighth of the users, as a pilot. */
   readonly pilot: boolean;
 };
@@ -64,8 +72,9 @@ export function rowsShape(setup: SizeInputs<RowsOptions>): RowsShape {
   const { options } = setup;
   const skip = options.bias ? 2 : 0;
   const targetWidth = options.subspace === 0 ? defaultBlockWidth[options.solver] : options.subspace;
-  const blocks = Math.ceil((options.nComponents + skip) / targetWidth);
-  const b = align(Math.ceil((options.nComponents + skip) / blocks), 4);
+  const solvedBlocks = Math.ceil((options.nComponents + skip) / targetWidth);
+  const b = align(Math.ceil((options.nComponents + skip) / solvedBlocks), 4);
+  const blocks = options.isUpdate ? 2 * solvedBlocks : solvedBlocks;
   const lanes = b * blocks;
   return {
     grid: partsPerSide,
@@ -75,6 +84,7 @@ export function rowsShape(setup: SizeInputs<RowsOptions>): RowsShape {
     rowBytes: lanes * 4,
     b,
     blocks,
+    solvedBlocks,
     pilot: getRatings(setup).count >= minPilotRatings && options.confidence === 0,
   };
 }

@@ -59,7 +59,7 @@ function* runAlsPass(
   pilot: boolean,
   params: PassParams,
 ): PhaseSteps<void> {
-  const blocks = { first: 0, last: rowsShape(passContext.ctx).blocks };
+  const blocks = { first: 0, last: rowsShape(passContext.ctx).solvedBlocks };
   for (const side of sides)
     yield* solveSide(passContext, { side, blocks, applied: -1, pilot, ...params });
 }

@@ -3,7 +3,6 @@ import { runPhase, type PhaseRunner } from '../../../core/parallel/phases.ts';
 import { choiceFactorPhases } from '../choices.ts';
 import { testPhases } from '../test-error.ts';
 import { commonPhases } from '../prepare.ts';
-import { rankRowsPart } from '../rank-phases.ts';
 import { rowCachePhases } from './row-cache.ts';
 import { buildRows, initializePartRows } from './prepare.ts';
 import { computeChoiceRows, measureRows, solvePart, sumMoments } from './solve.ts';
@@ -19,7 +18,6 @@ export const phases = {
   moments: sumMoments,
   choose: computeChoiceRows,
   measure: measureRows,
-  rank: rankRowsPart,
 };
 
 export const run: PhaseRunner<typeof phases> = runPhase;

@@ -15,6 +15,7 @@ import {
   pilotStride,
   readDescriptor,
   rowsShape,
+  savedSign,
   writeDescriptor,
   type PartArrays,
   type RowsOptions,
@@ -62,7 +63,7 @@ export function buildRows(ctx: RowsContext, part: number, { side }: { readonly s
   const scratch = state.scratchPool.acquire(rows * 4 + 16);
   const cursors = scratch.at;
   kernels.mf_row_starts(rows, getPartIds(ctx, side, part).counts, starts, cursors);
-  const count = arena.i32[starts / 4 + rows] ?? 0;
+  let count = arena.i32[starts / 4 + rows] ?? 0;
   const allocateArray = (isNeeded: boolean) => (isNeeded ? store.allocate(count * 4 + 16) : 0);
   const [ids, values] = [allocateArray(true), allocateArray(true)];
   const weights = allocateArray(options.confidence > 0);
@@ -93,6 +94,9 @@ export function buildRows(ctx: RowsContext, part: number, { side }: { readonly s
     if (ends !== 0 && which === 0) arena.copy(ends, cursors, rows * 4);
   }
   state.scratchPool.release(scratch);
+  // Events with times arrive unmerged. The worker's counts are no longer needed.
+  if (options.implicit && getRatings(ctx).hasTimes)
+    count = kernels.mf_merge_rows(rows, starts, ids, values, state.counts);
   const bitmap = partBitmapAddress(ctx, side, part);
   if (bitmap !== 0) kernels.mf_near(count, ids, bitmap);
   if (weights !== 0) kernels.mf_confidence(count, options.confidence, values, weights);
@@ -149,6 +153,8 @@ export function initializePartRows(ctx: RowsContext, part: number): void {
       ids,
       rows,
     });
-    copyWarmStartRows(ctx, side, part, { rows, scale: 1 });
+    copyWarmStartRows(ctx, side, part, { rows, unit: 1 });
+    if (options.isUpdate)
+      copyWarmStartRows(ctx, side, part, { rows: rows + rowBytes / 2, unit: savedSign[side] });
   }
 }

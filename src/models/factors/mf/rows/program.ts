@@ -21,9 +21,6 @@ import { learnChoices } from '../choices.ts';
 import { resolveLambda, getRatings, writeResults, sides, computeRatingStats } from '../layout.ts';
 import { sortTestRatings } from '../test-error.ts';
 import { countAndOrder, sortRatings } from '../prepare.ts';
-import { gatherItemRows } from '../shards.ts';
-import { writePopularItems, sumRankingMetrics } from '../rank-phases.ts';
-import { rankerBytes, rankingTopK } from '../ranking.ts';
 import { rowsPieces, rowsShape, type RowsOptions, countRounds } from './layout.ts';
 import { rowsBuffers, type RowsBuffers } from './buffers.ts';
 import {
@@ -39,9 +36,8 @@ import { phases, run } from './phases.ts';
 import { computeObjective } from './objective.ts';
 import { runPasses } from './passes.ts';
 
-/** Computes the objective in f64 at the final parameters, and the ranking metrics of the test set. */
+/** Computes the objective in f64 at the final parameters. */
 function* finish(ctx: RowsScheduler): PhaseSteps<void> {
-  const { grid } = rowsShape(ctx);
   for (const side of sides) {
     for (let round = 0; round < countRounds(ctx); round++) {
       if (side === 'user') yield* fetchNeededRows(ctx, { side, name: 's', block: -1 }, round);
@@ -50,12 +46,6 @@ function* finish(ctx: RowsScheduler): PhaseSteps<void> {
   }
   const { errors, objective } = computeObjective(ctx, 'user');
   writeResults(ctx, { objective, rmse: Math.sqrt(errors / getRatings(ctx).count) });
-  if (ctx.options.test !== undefined) {
-    yield* gatherItemRows(ctx, ctx.options.implicit ? 'items' : 'itemChoices');
-    writePopularItems(ctx);
-    yield* run('rank', onParts(ctx, grid));
-    sumRankingMetrics(ctx);
-  }
   ctx.shareArray(ctx.buffers.results);
 }
 
@@ -78,10 +68,10 @@ function computeRatingScale(ctx: RowsScheduler): void {
 
 /** Learns the choice factors from all users. The pilot's are ranges of ids, which may miss whole groups of users. */
 const learnRowChoices = (ctx: RowsScheduler) =>
-  learnChoices(ctx, rowsShape(ctx).grid, function* (side) {
+  learnChoices(ctx, rowsShape(ctx).grid, function* (task) {
     for (let round = 0; round < countRounds(ctx); round++) {
-      yield* fetchNeededRows(ctx, selectChoiceRows(side), round);
-      yield* run('choose', assignRoundParts(ctx, round), { side });
+      yield* fetchNeededRows(ctx, selectChoiceRows(task.side), round);
+      yield* run('choose', assignRoundParts(ctx, round), task);
     }
   });
 
@@ -101,17 +91,23 @@ function* steps(ctx: RowsScheduler): PhaseSteps<void> {
   yield* finish(ctx);
 }
 
-export const mfRows = defineTypedProgram({
-  name: 'mf-rows',
-  canRepartition: () => true,
-  buffers: rowsBuffers,
-  pieces: rowsPieces,
-  scratchBytes: (setup) => rankerBytes(getRatings(setup).items, rankingTopK),
-  start: startRowsWorker,
-  conflict(ctx, a, b) {
-    const { grid } = rowsShape(ctx);
-    if (a === b) return `the same part of ${a < grid ? 'users' : 'items'}, twice`;
-    return a < grid === b < grid ? undefined : 'users and items, which are solved from each other';
-  },
-  ...definePhases<RowsOptions, RowsState, RowsBuffers>(phases, steps),
-});
+const defineRowsProgram = (name: string) =>
+  defineTypedProgram({
+    name,
+    canRepartition: () => true,
+    buffers: rowsBuffers,
+    pieces: rowsPieces,
+    start: startRowsWorker,
+    conflict(ctx, a, b) {
+      const { grid } = rowsShape(ctx);
+      if (a === b) return `the same part of ${a < grid ? 'users' : 'items'}, twice`;
+      return a < grid === b < grid
+        ? undefined
+        : 'users and items, which are solved from each other';
+    },
+    ...definePhases<RowsOptions, RowsState, RowsBuffers>(phases, steps),
+  });
+
+export const mfRows = defineRowsProgram('mf-rows');
+/** The rows of an update are longer, so it does not resume from the states of `mfRows`. */
+export const mfUpdate = defineRowsProgram('mf-update');

@@ -11,6 +11,7 @@ import {
   PENALTY_PER_RATING,
 } from '../../../../engine/memory/bindings/models/mf-plan.ts';
 import { viewRecord, callKernel } from '../../../core/solver/buffers.ts';
+import type { ChoiceTask } from '../choices.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
 import {
   otherSide,
@@ -22,7 +23,14 @@ import {
 } from '../layout.ts';
 import { viewCounts } from '../prepare.ts';
 import { ensurePiece, partRange, getPartRows } from '../shards.ts';
-import { pilotStride, readDescriptor, gatherBytes, solveWorkBytes, usesCg } from './layout.ts';
+import {
+  pilotStride,
+  readDescriptor,
+  savedSign,
+  gatherBytes,
+  solveWorkBytes,
+  usesCg,
+} from './layout.ts';
 import { locateCachedRows, type RowSelection } from './row-cache.ts';
 import { openPart } from './prepare.ts';
 import type { RowsContext } from './context.ts';
@@ -125,6 +133,17 @@ export function solvePart(ctx: RowsContext, part: number, task: SolveTask): void
   saveResiduals(ctx, side, part);
 }
 
+/** Changes moments so that the penalty pulls a row of an update towards its saved values, not towards 0. */
+function centerPenalty(ctx: RowsContext, side: Side, moments: number): void {
+  const { lanes } = ctx.state.shape;
+  const cells = ctx.arena.f32.subarray(moments / 4);
+  const lambda = readResult(ctx, 'lambda') * savedSign[side];
+  for (let own = 0, saved = lanes / 2; own < ctx.options.nComponents; own++, saved++) {
+    cells[own * lanes + saved]! += lambda;
+    cells[saved * lanes + own]! += lambda;
+  }
+}
+
 /** All-reduces Σ x xᵀ of a side's parts. */
 export function sumMoments(
   ctx: RowsContext,
@@ -137,6 +156,7 @@ export function sumMoments(
     ctx.poll();
     const { count, rows } = getPartRows(ctx, side, part);
     ctx.kernels.mf_moments(count, rowBytes, rows, at);
+    if (part === 0 && ctx.options.isUpdate) centerPenalty(ctx, side, at);
   });
   ctx.allReduce({ ...vector, terms, into: ctx.buffers[`${side}Moments`].byteOffset });
 }
@@ -174,7 +194,7 @@ export const selectChoiceRows = (side: Side): RowSelection => ({
 export function computeChoiceRows(
   ctx: RowsContext,
   part: number,
-  { side }: { readonly side: Side },
+  { side, slope }: ChoiceTask,
 ): void {
   const { first, last } = partRange(ctx, side, part);
   // Mean of the ratings as stored, that is, after subtracting the result cell `mean`.
@@ -192,5 +212,6 @@ export function computeChoiceRows(
     part: descriptor,
     own: rows,
     others,
+    slope,
   });
 }

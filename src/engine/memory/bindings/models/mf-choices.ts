@@ -1,0 +1,2 @@
+// The build writes this file from assembly/models/mf-choices.ts.
+export const DISLIKE = -0.05000000074505806;
