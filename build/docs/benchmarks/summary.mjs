@@ -20,7 +20,7 @@ export function describeSpeedSummary(results) {
   const small = formatSmallRatio(results);
   return [
     all &&
-      `On one thread, Perpetuum takes ${formatRatio(all.ratio)} times as long as ${peers} (median of ${all.jobs} random jobs)` +
+      `On one thread, Perpetuum takes ${formatRatio(all.ratio)} times as long as ${peers} (median of ${all.jobs} random jobs on synthetic data)` +
         (small
           ? `,\nbut it is slower on small tables, where a fit lasts milliseconds and takes ${small}.`
           : '.'),
