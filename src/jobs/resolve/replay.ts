@@ -12,6 +12,7 @@ import { isPerRun } from '../../models/core/options/per-run.ts';
 import { toOptionText } from '../../base/option-text.ts';
 import {
   isChoice,
+  penaltyNames,
   type Setting,
   type SettingMap,
   type Settings,
@@ -156,9 +157,11 @@ export function selectReplayed(
   const linked = groups.filter((group) => group.some((name) => isSetByUser(sources, name)));
   if (hasOtherTarget || isSetByUser(sources, 'positive'))
     linked.push(['positive', 'threshold', 'costs']);
-  // A threshold suits the probabilities that it was tuned on, and the unit of the weights can change them.
-  const hasWeights = Boolean(read('sample-weight') ?? stored['sampleWeight']);
-  if (input['costs'] && !isUpdate && (isOpen || hasWeights)) linked.push(['threshold']);
+  // A threshold suits the probabilities that it was tuned on. The user's own penalty does not follow the weights' unit.
+  const mayRescale =
+    Boolean(read('sample-weight') ?? stored['sampleWeight']) &&
+    penaltyNames.some((name) => options[name] && !options[name].unit);
+  if (input['costs'] && !isUpdate && (isOpen || mayRescale)) linked.push(['threshold']);
   // An update finds its own length, which guards against forgetting.
   if (isUpdate)
     linked.push(

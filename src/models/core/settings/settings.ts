@@ -33,11 +33,12 @@ export type Settings = {
 const lastingChoices =
   /^(task|standardize|tf-idf|warm-start|search|auto|(cluster|topic)-count|boosting-early-stopping)$/;
 
+/** The names of a linear model's penalty, whose effect depends on the unit of the weights. */
+export const penaltyNames: readonly string[] = ['C', 'lambda', 'alpha', 'ridgeAlpha'];
+
 /** True for a hyperparameter that was chosen for one problem, and is chosen again for another. A default penalty is one. */
 export const isChoice = (name: string, { by }: Setting): boolean =>
-  by === 'default'
-    ? /^(C|lambda|alpha|ridgeAlpha)$/.test(name)
-    : by !== undefined && !lastingChoices.test(by);
+  by === 'default' ? penaltyNames.includes(name) : by !== undefined && !lastingChoices.test(by);
 
 /** A replayed setting that is no option, for the stages that all models share. */
 export const getReplayed = (request: { readonly replayed?: Settings | undefined }, name: string) =>

@@ -145,8 +145,8 @@ export function drawRoles(library: Library, subjects: readonly Subject[], random
   }
   const hasProbabilities = subject.model !== 'svm' && options['voting'] !== 'hard';
   if (hasProbabilities) for (const decision of drawDecision(classes ?? [], random)) add(decision);
-  // Costs hold out rows of their own, also within the first period of a split by time.
-  const count = distinctRows * (options['costs'] && roles.time ? 3 : 1);
+  // Costs hold out rows of their own, also within the first period of a split by time, or a few groups.
+  const count = distinctRows * (options['costs'] && (roles.time ?? roles.groups) ? 3 : 1);
   const rows = drawRows(random, count + 60, classes);
   const distinct = rows.slice(0, count);
   const hasCopies = dependence === 'copies';
