@@ -2,7 +2,7 @@
 // depend on the number of shares.
 import { runToCompletion, type Steps } from '../../base/steps.ts';
 import { choiceBytes } from '../../engine/memory/bindings/hnsw/insert.ts';
-import { instantiateKernels } from '../../engine/memory/kernels.ts';
+import { instantiateKernels, type KernelModule } from '../../engine/memory/kernels.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
 
 /** Plain data, so that a worker can get it. `count`: the new nodes. Addresses are those of `Storage`. */
@@ -27,5 +27,5 @@ export function* linkNodes(kernels: Kernels, task: LinkTask): Steps {
 }
 
 /** On a worker, with its module of kernels. No sum of the graph's kernels is fused, so any variant will do. */
-export const runLinkTask = (task: LinkTask, module: WebAssembly.Module): void =>
+export const runLinkTask = (task: LinkTask, module: KernelModule): void =>
   runToCompletion(linkNodes(instantiateKernels(module, task.memory), task));
