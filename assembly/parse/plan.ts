@@ -18,7 +18,8 @@ import { stateAt } from './state';
  * same cells have their records after these, in a linked list.
  */
 //    0 i32 operation      4 i32 output column, or −1
-//    8 i32 decimal sign, or date forms, or the markers that are labels (EVERY_TEXT, KEEPS_NA)
+//    8 i32 decimal sign, or date forms, or the markers that are labels (EVERY_TEXT, KEEPS_NA), or the code of unknown
+//          categories, unless it is 0
 //   12 i32 indicator column for missing cells, or −1      16 i32 flags (below), except for AS_WORDS
 //   28 i32 next record of the cell + 1, or 0
 /** The decimal sign or date form in field 8 applies only to ambiguous texts. Other texts may have any form. */
@@ -205,7 +206,7 @@ export function interpretText(
       if (operation == AS_TEXT && to < 0) {
         out = missing ? load<i32>(step, 12) : -1;
         value = 1;
-      }
+      } else if (operation == AS_TEXT && !missing && load<i32>(step, 8) != 0) value = <f64>load<i32>(step, 8);
     }
   }
   // Skips the row if a required cell has no value. An unknown text is kept: it may be a new class.

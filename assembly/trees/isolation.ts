@@ -17,6 +17,9 @@ import { CATEGORY, MISSING_LEFT } from './walk';
 /** Words of a set of categories. */
 @binding export const SET_WORDS: i32 = 8;
 
+/** The code of all categories that are too rare for a code of their own, or unknown. Each row with it counts as a new category. */
+@binding export const OTHER_CODE: i32 = 255;
+
 const DENSE: i32 = -1;
 
 // @ts-ignore: decorator
@@ -286,10 +289,18 @@ function splitNode(tree: Tree, node: i32, first: i32, last: i32, column: i32): i
   const left = cell(tree.sets, SET_WORDS), threshold = isSet ? <f32>0 : drawThreshold(tree);
   let missingLeft = isSet ? drawCategories(tree, first, last) : tree.least < tree.most && nextUniform(tree) < 0.5;
   let middle = first;
-  for (let i = first; i < last; i++) {
-    const x = load<f32>(cell(tree.values, i));
-    if (x != x ? missingLeft : isSet ? hasCode(left, <i32>x) : x <= threshold) swap(tree.rows, i, middle++);
-  }
+  // Only rows with OTHER_CODE can leave a side empty.
+  do {
+    middle = first;
+    for (let i = first; i < last; i++) {
+      const x = load<f32>(cell(tree.values, i));
+      let goesLeft = x != x ? missingLeft : isSet ? hasCode(left, <i32>x) : x <= threshold;
+      if (isSet && x == <f32>OTHER_CODE) goesLeft = nextUniform(tree) < 0.5;
+      if (!goesLeft) continue;
+      swap(tree.values, i, middle);
+      swap(tree.rows, i, middle++);
+    }
+  } while (isSet && (middle == first || middle == last));
   // What the node has not seen: a category is rare, and joins the smaller child. A missing number joins the larger.
   const isLeftSmaller = middle - first <= last - middle;
   if (tree.missing == 0) missingLeft = isSet == isLeftSmaller;
@@ -297,8 +308,8 @@ function splitNode(tree: Tree, node: i32, first: i32, last: i32, column: i32): i
   writeNode(tree, node, last - first, column, value, tree.nodeCount, (isSet ? CATEGORY : 0) | (missingLeft ? MISSING_LEFT : 0));
   if (!isSet) return middle;
   for (let word = 0; word < SET_WORDS && tree.nodes != 0; word++) {
-    const absent = isLeftSmaller ? ~load<i32>(cell(tree.sets, word)) : 0;
-    store<i32>(cell(tree.words, value + word), load<i32>(cell(left, word)) | absent);
+    const seen = load<i32>(cell(tree.sets, word)) & ~(word == OTHER_CODE >> 5 ? 1 << (OTHER_CODE & 31) : 0);
+    store<i32>(cell(tree.words, value + word), (load<i32>(cell(left, word)) & seen) | (isLeftSmaller ? ~seen : 0));
   }
   tree.wordCount += SET_WORDS;
   return middle;

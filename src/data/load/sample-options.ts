@@ -44,9 +44,10 @@ export type SamplesOptions = LoadOptions &
     readonly coded?: boolean | 'numbers' | undefined;
     /**
      * CSV: use columns with thousands of recurring values as categories (table/many-categories.ts). With
-     * `recurring`, other coded columns keep only their 254 most frequent categories.
+     * `recurring`, other coded columns keep only their 254 most frequent categories. With `pooled`, all do, and
+     * the other categories share a code.
      */
-    readonly manyCategories?: boolean | 'recurring' | undefined;
+    readonly manyCategories?: boolean | 'recurring' | 'pooled' | undefined;
     /** CSV: a column that seems to have more values is left out. Default: no limit. */
     readonly distinctValuesMax?: number | undefined;
     /** For libsvm and tables. */

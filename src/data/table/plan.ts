@@ -1,4 +1,5 @@
 // Builds the schema from the column types. Also builds the plan by which the kernel encodes a file for a schema.
+import { OTHER_CODE } from '../../engine/memory/bindings/trees/isolation.ts';
 import { positionedError } from '../parse/codes.ts';
 import { fieldNeed } from '../parse/needs.ts';
 import { parseAmount } from '../cells/amounts.ts';
@@ -126,6 +127,7 @@ function createFeature(
         kind: 'code',
         ...base,
         categories: selectCodedCategories(categories, column, encoding),
+        ...(encoding.manyCategories === 'pooled' && { otherCode: OTHER_CODE }),
       };
     const marked = hasMissing && { missing: to + categories.length };
     return { kind: 'category', ...base, categories, ...marked };
@@ -341,7 +343,8 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
       set(field, [AS_WORDS, feature.to, map, -1, table, shift, feature.words.length], record);
     } else if (feature.kind === 'truth' || feature.kind === 'code') {
       const parsed = feature.kind === 'truth' ? PARSED : 0;
-      set(field, [AS_TEXT, feature.to, 0, missing, coded | parsed], record);
+      const otherCode = (feature.kind === 'code' && feature.otherCode) || 0;
+      set(field, [AS_TEXT, feature.to, otherCode, missing, coded | parsed], record);
     } else {
       const kind = feature.kind === 'date' ? AS_DATE : AS_NUMBER;
       const [form, bits] = encodeFormCells(feature.kind, feature.form ?? {});

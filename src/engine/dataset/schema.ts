@@ -120,6 +120,8 @@ export const MAX_CODES = 254;
 export type CodeColumn = FeatureBase & {
   readonly kind: 'code';
   readonly categories: readonly string[];
+  /** In place of NaN for rare and unknown categories, if the model tells them from missing cells. */
+  readonly otherCode?: number;
 };
 
 /**

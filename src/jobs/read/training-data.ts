@@ -114,6 +114,7 @@ export async function readTrainingData(
   const tableOptions = selectTableOptions(model, job.options);
   const spillPolicy = createSpillPolicy({ ...request, model, host });
   const isSplitByGroup = apart?.group !== undefined && tableOptions.group === undefined;
+  const takesMany = model.takesManyCategories?.(job.options);
   const common = {
     host,
     hooks,
@@ -136,7 +137,7 @@ export async function readTrainingData(
     keepsColumns: model.hasFixedColumns === true || isProgramPath(job.model),
     needsOrigin: explainOrigin(model, job.options),
     ...reading,
-    manyCategories: model.takesManyCategories?.(job.options) && (reading.manyCategories ?? true),
+    manyCategories: takesMany === true ? (reading.manyCategories ?? true) : takesMany,
     ...(job.spill !== undefined && { spill: { directory: job.spill } }),
     ...(spillPolicy !== undefined && {
       spillPolicy,

@@ -61,6 +61,7 @@ function createNumberWriter(
   const { kind, name, to, missing, part } = feature;
   const mean = ('mean' in feature ? feature.mean : undefined) ?? NaN;
   const { offset, thresholds } = feature as NumberColumn;
+  const { otherCode = NaN } = feature as CodeColumn;
   const round = thresholds && createRounder(thresholds);
   const read = createCellParser(feature, schema);
   const other =
@@ -70,7 +71,9 @@ function createNumberWriter(
   const parseCell = (cell: Cell, read: CellParser) => {
     const text = toText(cell);
     const isEmpty = text === '' || codes.has(text) || (part !== undefined && isMissing(text));
-    return isEmpty ? NaN : read(text);
+    if (isEmpty) return NaN;
+    const value = read(text);
+    return Number.isNaN(value) && !isMissing(text) ? otherCode : value;
   };
   const checked = parsesCells(feature) && knowsStrays(schema, feature) && feature;
   const checkMissing = (cell: Cell) => {

@@ -190,7 +190,7 @@ export const isolationForest = defineModel<'samples', typeof options, IsolationF
   noProbabilities: 'it predicts an anomaly score for each row',
   coded: true,
   // A split has a bit for each of 256 categories, and there is no label by which to encode more.
-  takesManyCategories: () => false,
+  takesManyCategories: () => 'pooled',
   options,
   defaultMaxIter: 'same as --n-estimators',
   unused() {

@@ -1,5 +1,5 @@
 // Adapts saved trees to the extended columns of a warm start. Splits follow their columns, and a new category goes
-// where unknown categories went: with the missing values.
+// where unknown categories went: with the missing values, or with their own code.
 import { pairFeatures, type Schema } from '../../engine/dataset/schema.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
@@ -15,12 +15,16 @@ import { listQuantileMembers } from './quantiles.ts';
 /** Words of a set of categories: a bit for each of 256 codes. */
 const setWords = 8;
 
-/** The numbers of categories before and after, for each saved column that has gained some. */
+/** The numbers of categories before and after, and the code of unknown ones, for each saved column that has gained some. */
 function findGrownColumns(saved: Schema, extended: Schema) {
-  const grown = new Map<number, readonly [before: number, after: number]>();
+  const grown = new Map<number, readonly [before: number, after: number, other: number]>();
   for (const [feature, other] of pairFeatures(saved, extended)) {
     if (feature.kind !== 'code' || other.kind !== 'code') continue;
-    const sizes = [feature.categories.length, other.categories.length] as const;
+    const sizes = [
+      feature.categories.length,
+      other.categories.length,
+      feature.otherCode ?? NaN,
+    ] as const;
     if (sizes[1] > sizes[0]) grown.set(feature.to, sizes);
   }
   return grown;
@@ -65,8 +69,9 @@ function remapEnsemble(
       const sizes = grown.get(column);
       if (sizes === undefined) continue;
       const set = new Int32Array(Math.max(setWords, Math.ceil(sizes[1] / 32)));
-      for (let code = 0; code < sizes[1]; code++) {
-        if (goesLeft(code < sizes[0] ? code : NaN, at, list)) set[code >> 5]! |= 1 << (code & 31);
+      for (let code = 0; code < sizes[1] || code <= sizes[2]; code++) {
+        if (goesLeft(code < sizes[0] ? code : sizes[2], at, list))
+          set[code >> 5]! |= 1 << (code & 31);
       }
       // Splits of imported models may be thresholds, or sets of another size: these get a new set.
       if (set.length > setWords) {

@@ -97,6 +97,28 @@ test('a column with more categories than a split has bits keeps the most frequen
   );
 });
 
+for (const [what, drawShop] of Object.entries({
+  'a long tail of categories': () => `shop ${Math.floor(900 ** uniform())}`,
+  'mostly missing cells': () => (uniform() < 0.6 ? null : `shop ${below(4)}`),
+})) {
+  test(`an unknown category is abnormal beside ${what}, also after an update`, async () => {
+    const drawRows = (count: number) => upTo(count).map(() => ({ x: bell(), shop: drawShop() }));
+    const first = await new IsolationForest({ threads }).fit(drawRows(5000));
+    const batch = [...drawRows(300), { x: 1, shop: 'added' }];
+    const more = new IsolationForest({ threads, nEstimators: 101, warmStart: first });
+    const usual = drawRows(200);
+    const unknown = usual.map(({ x }) => ({ x, shop: 'never seen' }));
+    const gaps = [];
+    for (const model of [first, await more.fit(batch)]) {
+      const scores = await model.scoreSamples(unknown);
+      gaps.push((sumBy(await model.scoreSamples(usual)) - sumBy(scores)) / usual.length);
+      for (const row of [unknown[0]!, { x: 1, shop: null }, { x: 1, shop: 'NA' }])
+        assert.equal([model.scoreSampleOne(row)], await model.scoreSamples([row]));
+    }
+    assert.ok(gaps[0]! > 0.02 && Math.abs(gaps[1]! - gaps[0]!) < 0.005, gaps.join());
+  });
+}
+
 test('sparse rows give the model of dense ones, also if the drawn rows are unusually long', async () => {
   // One row in 40 is full, so some seeds draw far more entries than the mean suggests.
   const dense = upTo(400).map((i) => upTo(50).map((j) => (i % 40 && j !== i % 50 ? 0 : bell())));

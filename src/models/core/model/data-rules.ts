@@ -39,8 +39,9 @@ export type DataRules<Data extends Dataset> = {
   /**
    * True if columns with thousands of categories cost the model little: trees encode them by the label, and linear models
    * read them as sparse rows. Other models leave them out. Default: true with `coded` or `perColumn`.
+   * `pooled`: the model takes one code for all but the most frequent.
    */
-  takesManyCategories?(options: ModelOptions): boolean;
+  takesManyCategories?(options: ModelOptions): boolean | 'pooled';
   /** Set if the model takes sample weights. */
   readonly weightRules?: SamplesOptions['weightRules'];
   /** Why subtracting a constant from a column would change what the model means. Columns then get no offsets. */

@@ -1,5 +1,6 @@
 // The build writes this file from assembly/trees/isolation.ts.
 export const SET_WORDS = 8;
+export const OTHER_CODE = 255;
 export function isolationRecordBytes(n: number, d: number): number {
   return 8 + (n < 0 ? (d * 2 ** 2) : (n * 2 ** 3));
 }
