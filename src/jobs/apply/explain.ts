@@ -76,6 +76,7 @@ export async function explainTrained(
     host,
     hooks,
     observer: output?.observer,
+    rowColumns: ask.weights === undefined ? undefined : { weights: ask.weights },
     input: isSingleTarget ? inputOptions : { ...inputOptions, label: 'last' },
     // The user selects rows to explain by their line numbers in the file.
     dropsFooter: ask.row === undefined && ask.rows === undefined,

@@ -9,6 +9,7 @@ import { readPositiveClass } from '../metrics/positive-class.ts';
 import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
 import { predictRows } from '../core/evaluate/evaluate.ts';
 import type { Session, TrainedModel, SampleFacts } from '../core/model.ts';
+import { countEqualRows } from '../core/prepare/sample-weights.ts';
 import { takeSamples } from '../core/holdout/subset.ts';
 import type {
   ColumnExplanation,
@@ -227,7 +228,10 @@ async function explainColumns(target: ExplainTarget, request: Request): Promise<
       : sample;
   const importance =
     compared && hasLabels
-      ? await computePermutationImportance(context, compared, fields)
+      ? await computePermutationImportance(context, compared, {
+          fields,
+          independentRows: await countEqualRows(session, data),
+        })
       : undefined;
   const rows =
     sample &&
@@ -255,7 +259,7 @@ async function explainColumns(target: ExplainTarget, request: Request): Promise<
     ...(importance && {
       metric: importance.metric,
       baselineScore: importance.quality,
-      nSamples: importance.rows,
+      nSamples: Math.min(importance.rows, data!.rows),
     }),
     columns,
     ...(row && { row: await explainRow(explainer, row) }),
@@ -308,6 +312,18 @@ async function listRules({ host }: Session, { facts, tensors }: TrainedModel, tr
   return { rules: formatRules(facts as never, createTensorLookup(copies), options) };
 }
 
+/** @throws ERR_CONFIG if the sample weights would be ignored, or would renumber the rows */
+function checkWeights({ model, trained }: ExplainTarget, { data, row, rows }: Request): void {
+  if (model.clusters ?? model.factors ?? model.groupBy?.(trained.facts))
+    throwConfigError(msg`--sample-weight is for classifiers and regressors: remove it`);
+  if (data?.weights === undefined)
+    throwConfigError(msg`--sample-weight needs rows to explain, and a weight for each`);
+  if ((row ?? rows) !== undefined && data.rowNumbers !== undefined)
+    throwConfigError(
+      msg`--row and --rows number all rows, but those of weight 0 are skipped: remove --sample-weight`,
+    );
+}
+
 /** @throws ERR_CONFIG for models that predict neither classes nor numbers, and for models that need rows */
 export async function explainModel(
   session: Session,
@@ -315,6 +331,7 @@ export async function explainModel(
   request: Request,
 ): Promise<Explanation> {
   const { page } = request;
+  if (request.weights !== undefined) checkWeights({ session, model, trained }, request);
   const rules = request.tree === undefined ? {} : await listRules(session, trained, request.tree);
   const explanation = {
     ...(await buildExplanation({ session, model, trained }, request)),

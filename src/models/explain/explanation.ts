@@ -132,6 +132,8 @@ export type ExplainRequest<Data> = {
   /** File for the contribution of each cell of every row. */
   readonly rows?: string | undefined;
   readonly rowsFormat?: RowsFormat | undefined;
+  /** The sample weights that `data` must have: the name of their column, or '' for a list. */
+  readonly weights?: string | undefined;
   /** Index of a tree to print as rules. */
   readonly tree?: number | undefined;
 };

@@ -94,7 +94,12 @@ async function measure(
 const computeMargin = (values: ArrayLike<number>) =>
   meanMargin(computeMean(values), computeMean(Array.from(values, (x) => x ** 2)), values.length);
 
-function computeCost({ metric, quality, losses }: Measurement, trials: readonly Measurement[]) {
+/** `copies`: the rows of the sample for each independent one. */
+function computeCost(
+  { metric, quality, losses }: Measurement,
+  trials: readonly Measurement[],
+  copies: number,
+) {
   const sign = metric === 'rmse' ? -1 : 1;
   const drops = trials.map((trial) => sign * (quality - trial.quality));
   const mean = computeMean(drops);
@@ -106,7 +111,7 @@ function computeCost({ metric, quality, losses }: Measurement, trials: readonly 
   const means = trials.map((trial) => computeMean(trial.losses));
   return {
     loss: computeMean(rows),
-    margin: Math.max(computeMargin(rows), computeMargin(means)),
+    margin: Math.max(Math.sqrt(copies) * computeMargin(rows), computeMargin(means)),
     shown: {
       importanceMean: mean,
       importanceStd: Math.sqrt(squares / (trials.length - 1)),
@@ -117,12 +122,16 @@ function computeCost({ metric, quality, losses }: Measurement, trials: readonly 
 
 /**
  * Shuffles each field several times, and measures how much worse the predictions are. The sample is restored
- * afterwards. Undefined if no row has a label that the model knows.
+ * afterwards. Undefined if no row has a label that the model knows. `independentRows`: of the data, which the sample
+ * repeats by their weights.
  */
 export async function computePermutationImportance(
   context: ExplainContext,
   sample: Samples,
-  fields: readonly Field[],
+  {
+    fields,
+    independentRows,
+  }: { readonly fields: readonly Field[]; readonly independentRows: number },
 ) {
   const baseline = await measure(context, sample);
   if (baseline.rows === 0) return undefined;
@@ -133,7 +142,7 @@ export async function computePermutationImportance(
     await withShuffledColumns(arena, sample, { fields: [field], repeats: shuffles }, async () => {
       trials.push(await measure(context, sample));
     });
-    rawCosts.push(computeCost(baseline, trials));
+    rawCosts.push(computeCost(baseline, trials, Math.max(1, sample.rows / independentRows)));
   }
   const total = rawCosts.reduce((sum, { loss }) => sum + Math.max(0, loss), 0);
   // Shares are divided by at least the largest error margin. Otherwise pure noise could give a column a large share.

@@ -10,6 +10,9 @@ import { hasMissingEntries, scatterEntries } from '../../engine/dataset/rows/abs
 import { takeOffsets } from '../../engine/dataset/rows/row-values.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
 import { listIndices, upTo } from '../../base/lists.ts';
+import { splitRange } from '../../base/ranges.ts';
+import { countWeights } from '../core/prepare/sample-weights.ts';
+import { resampleRows } from '../resample.ts';
 import type { Field } from './fields.ts';
 
 /** Length of the longest prefix of at most `maxRows` rows that ends at a group boundary, but at least one group. */
@@ -86,27 +89,41 @@ export function unpackRow(
   scatterEntries(arena, entry, to);
 }
 
-/** Copies at most `maxRows` evenly spaced rows. */
+/** At most `maxRows` rows, ascending: one from each equal part of the rows, which are repeated by their weights. */
+function chooseRows(arena: Arena, data: Samples, maxRows: number): ArrayLike<number> {
+  const { rows, groups } = data;
+  const weights = countWeights(arena, data);
+  if (weights !== undefined) return resampleRows(weights, maxRows);
+  const count = Math.max(1, Math.min(rows, maxRows));
+  // Grouped data takes the first rows instead, which keeps groups of adjacent rows complete.
+  if (groups !== undefined) return upTo(findGroupBoundary(groups, count));
+  // Fixed steps through a periodic file would meet only some of its rows.
+  const { below } = createPrng(rows);
+  return upTo(count).map((part) => {
+    const { first, last } = splitRange(rows, count, part);
+    return first + below(last - first);
+  });
+}
+
+/** Copies a sample of at most `maxRows` rows, which has no weights. */
 export function sampleDenseRows({ host }: Session, data: Samples, maxRows: number): Samples {
   const { arena } = host;
+  const { weights: _, ...unweighted } = data;
   const { rows: all, groups } = data;
-  const requested = Math.max(1, Math.min(all, maxRows));
-  // Grouped data takes the first rows instead, which keeps groups of adjacent rows complete.
-  const rows = groups === undefined ? requested : findGroupBoundary(groups, requested);
-  const step = groups === undefined ? all / rows : 1;
-  const sample = allocateDenseRows(host, data, rows, (row) => Math.floor(row * step));
+  const chosen = chooseRows(arena, data, maxRows);
+  const rows = chosen.length;
+  const sample = allocateDenseRows(host, unweighted, rows, (row) => chosen[row]!);
   const { x, target } = sample.blocks[0]!;
   const { at } = buildRowIndex(host, data, { first: 0, last: all });
   const work = arena.allocate(unpackBytes(data, 0));
   for (let i = 0; i < rows; i++) {
-    const entry = at + Math.floor(i * step) * 16;
+    const entry = at + chosen[i]! * 16;
     const to = x + i * sample.stride * 4;
     unpackRow(host, data, { entry, to, work });
     arena.i32[target / 4 + i] = arena.i32[entry / 4 + 3]!;
   }
   const labels = data.labels === 'number' && readExactLabels(arena, data);
-  const sampledLabels =
-    labels && Array.from({ length: rows }, (_, i) => labels[Math.floor(i * step)]!);
+  const sampledLabels = labels && Array.from({ length: rows }, (_, i) => labels[chosen[i]!]!);
   const blocks = withLabelsAt(
     sample.blocks,
     target,

@@ -141,6 +141,7 @@ const namedCounterparts: Readonly<Record<string, readonly string[]>> = {
     ...namesIn<library.WeightOptions>({ 'sample-weight': 'sampleWeight' }),
   ],
   explain: namesIn<library.ExplainOptions>({
+    'sample-weight': 'sampleWeight',
     row: 'row',
     class: 'label',
     show: 'show',

@@ -1,5 +1,5 @@
 // Explains models, like `perpetuum explain`.
-import type { MarginOptions } from '../inputs/row-values.ts';
+import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
 import { configError } from '../../../base/errors.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import type { explainModel } from '../../../models/explain/explain.ts';
@@ -20,6 +20,8 @@ export type ExplainOptions = AbortOptions & {
   readonly page?: { readonly file: string; readonly title?: string };
   /** For trees and linear models: path of a CSV file for the SHAP values of every row. */
   readonly rows?: string;
+  /** The column with each row's weight, or a list of these weights. Importances and curves count a row of weight 2 as two rows. */
+  readonly sampleWeight?: WeightOptions['sampleWeight'];
 };
 
 /** Options of a classifier's `shapValues`. */
@@ -35,6 +37,7 @@ export const explainOptionKeys: OptionKeys<ExplainOptions> = {
   label: true,
   show: true,
   rows: true,
+  sampleWeight: true,
   page: { file: true, title: true } satisfies NestedKeys<ExplainOptions, 'page'>,
 };
 
@@ -59,7 +62,7 @@ export async function guardExplainFiles({ rows, page }: ExplainOptions): Promise
 /** The request for an explanation. `hasRows`: true if rows are given. @throws ERR_CONFIG */
 export function createExplainRequest(
   { facts }: Fitted<ColumnFacts>,
-  { row, label, show, page, rows }: ExplainOptions,
+  { row, label, show, page, rows, sampleWeight }: ExplainOptions,
   hasRows: boolean,
 ): Omit<Parameters<typeof explainModel>[2], 'data'> {
   if (show !== undefined) checkCount('show', show);
@@ -77,5 +80,6 @@ export function createExplainRequest(
   if (rows !== undefined && !hasRows) {
     throw configError('the rows option needs data to explain', 'none');
   }
-  return { row, label: label === undefined ? undefined : String(label), show, page, rows };
+  const weights = typeof sampleWeight === 'string' ? sampleWeight : sampleWeight ? '' : undefined;
+  return { weights, row, label: label === undefined ? undefined : String(label), show, page, rows };
 }

@@ -406,11 +406,15 @@ export class Predictor<P> {
     }
     // Per-row explanations refer to row numbers, so unlabelled rows must not be dropped.
     const compared = options.row === undefined && options.rows === undefined;
-    return this.#withInput(
-      { X, y: y ?? undefined, values: findOffsets(X, this.fitted, { baseMargin, exposure }) },
-      { compared, keepsLabels: true, group: this.#group, signal },
-      explain,
-    );
+    const weighing = { sampleWeight: options.sampleWeight, ...(signal && { signal }) };
+    return withScoringValues(X, [weighing, 'sampleWeight'], (rows, own) => {
+      const values = { ...own, ...findOffsets(rows, this.fitted, { baseMargin, exposure }) };
+      return this.#withInput(
+        { X: rows, y: y ?? undefined, values },
+        { compared, keepsLabels: true, group: this.#group, signal },
+        explain,
+      );
+    });
   }
 
   async shapValues(X: InputData['X'], given: ShapOptions = {}): Promise<ShapValues> {

@@ -27,6 +27,9 @@ const options = {
     min: 1,
     max: 100_000,
   }),
+  sampleWeight: text('sample weight column of FILE, for importances and partial dependence', {
+    placeholder: 'COLUMN',
+  }),
   rows: text('tree and linear models: write the SHAP values of every row as CSV', {
     placeholder: 'FILE',
   }),
@@ -62,7 +65,7 @@ export const explain = defineCommand({
   ],
   options,
   groups: inputGroups,
-  read({ words, given, context, line, options: { keep, raw } }) {
+  read({ words, given, context, line, options: { keep, raw, sampleWeight } }) {
     const model = splitModelArgument(words, context);
     // Typed values only: the defaults of --title and --show depend on the model.
     const { row, rows, tree, show, page: file, title, class: label } = pickExplicit(options, given);
@@ -85,6 +88,7 @@ export const explain = defineCommand({
         show,
         rows,
         tree,
+        ...(sampleWeight !== undefined && { weights: sampleWeight }),
         page: file ? { file, title, command: line } : undefined,
       },
     } as const;

@@ -11,6 +11,7 @@ import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateRowValues } from '../../../engine/dataset/rows/row-values.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import { scanHosts } from '../parallel/host-scan.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import type { Definition } from '../model/definition.ts';
 import type { Session } from '../model.ts';
@@ -66,6 +67,16 @@ export function countWeights({ f64 }: Pick<Arena, 'f64'>, data: Samples): Float6
   if (areWhole)
     for (let row = 0; row < counts.length; row++) counts[row] = Math.round(counts[row]!);
   return counts;
+}
+
+/** The number of equally weighted rows that would be as informative (Kish). All hosts must call this. */
+export async function countEqualRows({ host, world }: Session, data: Samples): Promise<number> {
+  const weights = countWeights(host.arena, data);
+  if (weights === undefined) return data.rows;
+  const { total } = await scanHosts(world, 2, (sums) => {
+    for (const weight of weights) [sums[0], sums[1]] = [sums[0]! + weight, sums[1]! + weight ** 2];
+  });
+  return total[0]! ** 2 / total[1]!;
 }
 
 /** Scales the weights of a training's data, and multiplies them by class weights if options ask for them. */

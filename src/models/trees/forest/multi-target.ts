@@ -4,6 +4,7 @@ import { SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import { asFloats } from '../one-row.ts';
 import { nodeFlags, treeTensors } from '../stored.ts';
 import type { Session, Tensor } from '../../core/model.ts';
 import { scanHosts } from '../../core/parallel/host-scan.ts';
@@ -132,7 +133,43 @@ function extractTargetTrees(joint: JointTrees, multiTarget: MultiTarget, t: numb
   return { nodes, starts, words: words.subarray(0, length) };
 }
 
-/** Tensors of the trees for each target; all targets share the notes of the nodes. */
+/** Replaces the gain of each split, which is that of all targets, by the decrease of target t's squared error or Gini impurity. */
+function computeTargetNotes(
+  joint: JointTrees & { notes: Int32Array },
+  own: MultiTarget,
+  t: number,
+) {
+  const { nodes, starts, words } = joint;
+  const [notes, shares] = [asFloats(joint.notes.slice()), asFloats(words)];
+  const [first, end] = [own.firsts[t]!, own.firsts[t + 1] ?? own.outputs];
+  const [width, unit] = [end - first, own.areNumbers ? own.scales[t]! ** 2 : 1];
+  for (let tree = 0; 2 * tree + 2 < starts.length; tree++) {
+    const [root = 0, list = 0, last = 0] = starts.subarray(2 * tree, 2 * tree + 3);
+    const means = new Float64Array((last - root) * width);
+    // A node comes before its children.
+    for (let node = last - 1; node >= root; node--) {
+      const [to, child] = [(node - root) * width, nodes[4 * node + 2]!];
+      if (nodes[4 * node]! < 0) {
+        const from = list + nodes[4 * node + 1]!;
+        for (let at = from + 1; at < from + 1 + 2 * words[from]!; at += 2)
+          if (words[at]! >= first && words[at]! < end)
+            means[to + words[at]! - first] = shares[at + 1]!;
+        continue;
+      }
+      const [left, right] = [notes[2 * (root + child) + 1]!, notes[2 * (root + child) + 3]!];
+      let squares = 0;
+      for (let k = 0; k < width; k++) {
+        const [a, b] = [means[child * width + k]!, means[(child + 1) * width + k]!];
+        means[to + k] = (left * a + right * b) / (left + right);
+        squares += (a - b) ** 2;
+      }
+      notes[2 * node] = (unit * squares * left * right) / (left + right);
+    }
+  }
+  return new Int32Array(notes.buffer);
+}
+
+/** Tensors of the trees for each target. */
 export function separateTrees(
   arena: Arena,
   tensors: readonly Tensor[],
@@ -143,7 +180,12 @@ export function separateTrees(
     const { at, shape } = find(name);
     return arena.i32.slice(at / 4, at / 4 + shape.reduce((all, size) => all * size, 1));
   };
-  const joint = { nodes: cells('nodes'), words: cells('words'), starts: cells('starts') };
+  const joint = {
+    nodes: cells('nodes'),
+    words: cells('words'),
+    starts: cells('starts'),
+    notes: cells('notes'),
+  };
   return multiTarget.firsts.map((_, t) => {
     const trees = extractTargetTrees(joint, multiTarget, t);
     const put = (values: Int32Array) => {
@@ -155,7 +197,7 @@ export function separateTrees(
       nodes: put(trees.nodes),
       words: put(trees.words),
       starts: put(trees.starts),
-      notes: find('notes').at,
+      notes: put(computeTargetNotes(joint, multiTarget, t)),
     };
     const counts = {
       trees: trees.starts.length / 2 - 1,
