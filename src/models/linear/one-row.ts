@@ -1,4 +1,5 @@
 // Scores of one row by a linear model, in the caller's thread: x·w + b for each column of weights.
+import { computeIntervalBounds, type ErrorInterval } from '../core/predict/error-interval.ts';
 import type { Tensors } from '../store/tensors.ts';
 import type { EncodedRow } from '../core/predict/sparse-row.ts';
 import { isLogarithmic, type RegressionLoss } from '../metrics/losses.ts';
@@ -23,35 +24,11 @@ export function scoreToPrediction({ loss }: ScoringMetadata, score: number, expo
   return isLogarithmic(loss) ? (exposure > 0 ? exposure : 1) * Math.exp(score) : score;
 }
 
-/** A prediction interval: the errors of `percent` of the rows lie between `low` and `high`, in units of `computeErrorScale`. */
-export type LinearInterval = {
-  readonly percent: number;
-  readonly low: number;
-  readonly high: number;
-};
-
-/** The standard deviation that the loss assumes at this mean, up to a constant factor. */
-export function computeErrorScale(loss: RegressionLoss | undefined, mean: number): number {
-  if (!isLogarithmic(loss)) return 1;
-  const power = loss.kind === 'tweedie' ? loss.power : loss.kind === 'gamma' ? 2 : 1;
-  return mean ** (power / 2);
-}
-
-export function computeIntervalBounds(
-  { loss, interval }: ScoringMetadata & { readonly interval: LinearInterval },
-  value: number,
-): readonly [low: number, high: number] {
-  const errorScale = computeErrorScale(loss, value);
-  const min = isLogarithmic(loss) ? 0 : -Infinity;
-  const [low, high] = [interval.low, interval.high].map((error) => value + error * errorScale);
-  return [Math.max(min, Math.min(value, low!)), Math.max(value, high!)];
-}
-
 /** Returns a function for the prediction interval of a single row, or undefined if the model has no interval. */
 export const createLinearIntervalPredictor = ({
   interval,
   ...facts
-}: ScoringMetadata & { readonly interval?: LinearInterval }) =>
+}: ScoringMetadata & { readonly interval?: ErrorInterval }) =>
   interval &&
   ((_: ArrayLike<number>, value: number) => computeIntervalBounds({ ...facts, interval }, value));
 

@@ -1,5 +1,5 @@
-// Further ensembles in a model of boosting, for the bounds of an interval and for several quantiles. Each predicts a number.
-// Its tensors have a prefix: low.nodes, high.nodes, quantile0.nodes, …
+// Further ensembles in a model of trees, for its interval and for several quantiles. Each predicts a number.
+// Its tensors have a prefix: spread.nodes, quantile0.nodes, …
 
 /** What the metadata of a member has in place of the model's. */
 export type MemberTrees = { readonly trees: number; readonly offset: number };

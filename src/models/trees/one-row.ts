@@ -1,10 +1,13 @@
 // Evaluates trees for one row in the caller's thread; assembly/trees/walk.ts does the same for many rows.
+import { computeIntervalBounds, type Bounds } from '../core/predict/error-interval.ts';
 import type { Tensors } from '../store/tensors.ts';
 import { findBin, readEncodings, type Encoding } from './encodings.ts';
 import {
   includePrediction,
-  listBoundMembers,
-  computeBounds,
+  inferErrorLoss,
+  isSampled,
+  listIntervalMembers,
+  computeSampleBounds,
   sampleMetadata,
   sampleNodes,
 } from './interval.ts';
@@ -156,24 +159,41 @@ function createMemberPredictor(facts: Metadata, tensors: Tensors, member: Member
   return (row: Row) => member.offset + sumTrees(row)[0]!;
 }
 
+/** Returns a function for the bounds around a prediction. `scores`: those of the ensembles of `listIntervalMembers`. */
+export function createBoundsCombiner(facts: TreesMetadata) {
+  const interval = facts.interval!;
+  const [errors, inverseLink] = [{ loss: inferErrorLoss(facts) }, getInverseLink(facts.link)];
+  return (value: number, scores: readonly number[]): Bounds => {
+    if (!('low' in interval)) return includePrediction(value, [scores[0]!, scores[1]!]);
+    const center = interval.center ? inverseLink(scores.at(-1)!) : value;
+    const spread = interval.spread ? Math.exp(scores[0]!) : 1;
+    return includePrediction(value, computeIntervalBounds({ ...errors, interval }, center, spread));
+  };
+}
+
 /** Returns a function for the interval around the prediction for a row; undefined if the model has no intervals. */
 export function createIntervalPredictor(
   facts: Metadata,
   tensors: Tensors,
-): ((row: Row, value: number) => readonly [low: number, high: number]) | undefined {
+): ((row: Row, value: number) => Bounds) | undefined {
   const { interval } = facts;
   if (interval === undefined) return undefined;
-  if (interval.ends === undefined) {
+  if (isSampled(interval)) {
     const values = readTreeValues(facts, tensors);
     const nodes = sampleNodes(values.nodes, tensors.floats('samples'));
     const listSamples = createTreeSummer(sampleMetadata(facts), { ...values, nodes });
     return (row, value) =>
-      includePrediction(value, computeBounds(Float32Array.from(listSamples(row)), interval));
+      includePrediction(value, computeSampleBounds(Float32Array.from(listSamples(row)), interval));
   }
-  const [low, high] = listBoundMembers(interval).map((member) =>
+  const combine = createBoundsCombiner(facts);
+  const members = listIntervalMembers(interval).map((member) =>
     createMemberPredictor(facts, tensors, member),
   );
-  return (row, value) => includePrediction(value, [low!(row), high!(row)]);
+  return (row, value) =>
+    combine(
+      value,
+      members.map((predict) => predict(row)),
+    );
 }
 
 /** Returns a function for the quantiles of a row, in ascending order. */

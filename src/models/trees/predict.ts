@@ -19,8 +19,9 @@ import { addPartitionSums } from '../core/solver/buffers.ts';
 import { arrangeRows } from './arrange.ts';
 import {
   includePrediction,
-  listBoundMembers,
-  computeBounds,
+  isSampled,
+  listIntervalMembers,
+  computeSampleBounds,
   sampleMetadata,
   sampleNodes,
 } from './interval.ts';
@@ -28,6 +29,7 @@ import { predictNumbers, rankCell, scoreRows, type ScoreInput } from './score.ts
 import type { TreesMetadata } from './stored.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps } from '../../base/steps.ts';
+import { createBoundsCombiner } from './one-row.ts';
 import { extractMember } from './members.ts';
 import { listQuantileMembers, orderQuantiles } from './quantiles.ts';
 
@@ -118,7 +120,7 @@ export async function forEachTreeSum(
   }
 }
 
-export function replaceNodes(
+function replaceNodes(
   arena: Arena,
   trained: TrainedModel<TreesMetadata>,
   nodes: Int32Array,
@@ -156,22 +158,26 @@ async function predictIntervals(
   const interval = trained.facts.interval!;
   const { percent } = interval;
   const [low, high] = [new Float64Array(values.length), new Float64Array(values.length)];
-  const put = (row: number, ends: readonly [number, number]) => {
-    [low[row], high[row]] = includePrediction(values[row]!, ends) as [number, number];
-  };
-  if (interval.ends === undefined) {
-    await forEachTreeSum(session, createSampleModel(session, trained), { data }, (row, numbers) =>
-      put(row, computeBounds(numbers, interval)),
-    );
+  if (isSampled(interval)) {
+    await forEachTreeSum(session, createSampleModel(session, trained), { data }, (row, numbers) => {
+      [low[row], high[row]] = includePrediction(
+        values[row]!,
+        computeSampleBounds(numbers, interval),
+      );
+    });
     return { percent, low, high };
   }
-  const [lowMember, highMember] = listBoundMembers(interval);
-  const lows = await predictNumbers(session, extractMember(trained, lowMember!), data);
-  const highs = await predictNumbers(session, extractMember(trained, highMember!), data);
-  await runCooperatively(
-    forEachInSteps(values.length, cellCost, (row) => put(row, [lows[row]!, highs[row]!])),
-    session.signal,
-  );
+  const columns: Float64Array[] = [];
+  for (const member of listIntervalMembers(interval))
+    columns.push(await predictNumbers(session, extractMember(trained, member), data));
+  const combine = createBoundsCombiner(trained.facts);
+  const combining = forEachInSteps(values.length, cellCost, (row) => {
+    [low[row], high[row]] = combine(
+      values[row]!,
+      columns.map((column) => column[row]!),
+    );
+  });
+  await runCooperatively(combining, session.signal);
   return { percent, low, high };
 }
 

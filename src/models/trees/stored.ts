@@ -7,7 +7,7 @@
 import * as walk from '../../engine/memory/bindings/trees/walk.ts';
 import { linkCode } from '../core/predict/link-functions.ts';
 import { readEncodings } from './encodings.ts';
-import { listBoundMembers, type Interval } from './interval.ts';
+import { isSampled, listIntervalMembers, type Interval } from './interval.ts';
 import { listQuantileMembers, type Quantile } from './quantiles.ts';
 import type { RegressionLoss } from '../metrics/losses.ts';
 import type { Tensor } from '../core/model.ts';
@@ -111,13 +111,18 @@ export function validateStoredTrees(stored: StateRules): void {
   const members = listQuantileMembers({ trees, offset: 0, quantiles });
   const hasMain = members.length === 0 || members.some(({ prefix }) => prefix === '');
   stored.check(hasMain, '"quantiles" must have a main level');
-  for (const { prefix, ...own } of [...listBoundMembers(interval), ...members])
+  for (const { prefix, ...own } of [...listIntervalMembers(interval), ...members])
     if (prefix !== '')
       checkTrees(stored, { trees: own.trees, features, classes }, (name) => prefix + name);
   if (interval === undefined) return;
-  const { ends, tail = 0 } = interval;
+  if ('low' in interval) {
+    const areNumbers = Number.isFinite(interval.low) && Number.isFinite(interval.high);
+    stored.check(areNumbers, 'the "low" and "high" of "interval" must be numbers');
+  }
+  if (!isSampled(interval)) return;
+  const { tail = 0 } = interval;
   stored.check(tail >= 0 && tail <= 0.5, 'the "tail" of "interval" must be between 0 and 0.5');
-  if (ends === undefined) stored.floats('samples', [stored.length('nodes')]);
+  stored.floats('samples', [stored.length('nodes')]);
 }
 
 /** Checks the tensor of the encodings, if there is one. Returns their number. */

@@ -65,4 +65,15 @@ test('ElasticNet: intervals of counts are wider where counts are larger', async 
   }
 });
 
+test('Lasso: an update keeps the interval if its batch is too small for the level', async () => {
+  const all = known.map(({ x, z, y }) => ({ x, z, y }));
+  const options = { interval: 99, threads: 1 };
+  const refused = await new Lasso(options).fit(all.slice(0, 20), 'y').catch((error) => error);
+  assert.match(refused.message, 'needs 99 independent rows, got 20');
+  const model = await new Lasso(options).fit(all.slice(20), 'y');
+  const updated = await new Lasso({ ...options, warmStart: model }).fit(all.slice(0, 20), 'y');
+  const [before, after] = [model, updated].map((own) => own.intervalOf(fresh[0]!));
+  assert.ok(Math.abs(after!.high - after!.low - (before!.high - before!.low)) < 1e-9);
+});
+
 test.run();

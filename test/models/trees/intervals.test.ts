@@ -4,10 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createPrng } from '../../../src/base/prng.ts';
+import { sumBy, upTo } from '../../../src/base/lists.ts';
+import { createPrng, drawNormal } from '../../../src/base/prng.ts';
 import {
   GradientBoostingRegressor,
   close,
+  ExtraTreesRegressor,
   load,
   RandomForestRegressor,
 } from '../../../src/index.ts';
@@ -77,6 +79,89 @@ for (const [name, type] of Object.entries({ GradientBoostingRegressor, RandomFor
     assert.ok(widest < 15, `${widest} of numbers from 0 to 10`);
   });
 }
+
+const normal = () => drawNormal(prng);
+const small = { threads: 1, nEstimators: 30 };
+
+/** The share of the rows' weight that lies inside the intervals. */
+async function measureCoverage(model, fresh: readonly { y: number; w?: number }[]) {
+  const found = await model.predictIntervals(fresh);
+  const inside = fresh.filter(({ y }, i) => found[i].low <= y && y <= found[i].high);
+  return sumBy(inside, ({ w = 1 }) => w) / sumBy(fresh, ({ w = 1 }) => w);
+}
+
+/** `tolerance`: three standard errors of the coverage, from the calibrated rows and the test rows. */
+const distributions = {
+  'a high level': {
+    interval: 99,
+    tolerance: 0.013,
+    drawRow: (_: number, x = normal()) => ({ x, y: 2 * x + normal() }),
+  },
+  'heavy rows that are noisy': {
+    interval: 90,
+    tolerance: 0.07,
+    metadata: { sampleWeight: 'w' },
+    drawRow(_: number, x = normal(), isHeavy = prng.uniform() < 0.2) {
+      return { x, w: isHeavy ? 8 : 1, y: 2 * x + (isHeavy ? 5 : 1) * normal() };
+    },
+  },
+  'a trend in time': {
+    interval: 80,
+    tolerance: 0.13,
+    metadata: { time: 't' },
+    drawRow: (row: number) => ({ t: row < 1000 ? row : 1000 + (row % 200), y: 0, x: normal() }),
+    label: ({ t, x }) => t / 50 + x + normal(),
+  },
+  'labels without noise': {
+    interval: 90,
+    tolerance: 0.1,
+    drawRow: (row: number) => ({ x: row % 4, z: normal(), y: 10.1 * (row % 4) }),
+  },
+};
+
+for (const [name, type] of Object.entries({ GradientBoostingRegressor, RandomForestRegressor })) {
+  for (const [what, distribution] of Object.entries(distributions)) {
+    test(`${name}: intervals cover their level with ${what}`, async () => {
+      const { interval, tolerance, metadata, drawRow, label = ({ y }) => y } = distribution;
+      const all = upTo(2500).map((row) => drawRow(row));
+      for (const row of all) row.y = label(row);
+      const model = await new type({ ...small, interval }).fit(all.slice(0, 1000), 'y', metadata);
+      const coverage = await measureCoverage(model, all.slice(1000));
+      assert.ok(coverage >= interval / 100 - tolerance, `${coverage}`);
+    });
+  }
+
+  test(`${name}: refuses a level that its rows cannot support`, async () => {
+    const fitting = new type({ ...small, interval: 99 }).fit(rows.slice(0, 60), 'y');
+    assert.match((await fitting.catch((error) => error)).message, 'needs 99 independent rows');
+  });
+}
+
+test('an interval changes no prediction, and has no negative bound for positive labels', async () => {
+  const amounts = rows.slice(0, 200).map(({ x, z }) => ({ x, y: x * Math.exp(3 * z) }));
+  for (const type of [GradientBoostingRegressor, RandomForestRegressor, ExtraTreesRegressor]) {
+    const plain = await new type(small).fit(amounts, 'y');
+    const model = await new type({ ...small, interval: 98 }).fit(amounts, 'y');
+    const found = await model.predictIntervals(amounts);
+    assert.equal(
+      found.map(({ value }) => value),
+      await plain.predict(amounts),
+    );
+    assert.is(Math.min(...found.map(({ low }) => low)), 0);
+  }
+});
+
+test('a truncated model keeps the bounds of the whole one, also when it is saved', async () => {
+  const options = { ...small, interval: 80, loss: 'gamma' } as const;
+  const model = await new GradientBoostingRegressor(options).fit(rows.slice(0, 500), 'y');
+  await model.truncate(20).truncate(10).save(join(folder, 'truncated'));
+  const cut = await load(join(folder, 'truncated'), GradientBoostingRegressor);
+  const [whole, found] = [await model.predictIntervals(others), await cut.predictIntervals(others)];
+  others.slice(0, 50).forEach((row, i) => {
+    const low = Math.min(whole[i]!.low, found[i]!.value);
+    for (const own of [found[i]!, cut.intervalOf(row)]) assert.ok(Math.abs(own.low - low) < 1e-4);
+  });
+});
 
 test('intervals accompany predictions in every output format', () => {
   const ends = { percent: 90, low: Float64Array.of(1, 2), high: Float64Array.of(3, 4.5) };

@@ -1,7 +1,7 @@
 // The facts of saved linear models.
 import type { PathPoint } from '../../core/options/options.ts';
 import type { Estimate } from '../../explain/fields.ts';
-import type { LinearInterval } from '../one-row.ts';
+import type { ErrorInterval } from '../../core/predict/error-interval.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
 
 export type LinearFacts = {
@@ -30,7 +30,7 @@ export type RegressionFacts = LinearFacts & {
   readonly epsilon?: number;
   /** Every λ of a path; with folds also its error and the standard error of this mean. */
   readonly path: readonly PathPoint[];
-  readonly interval?: LinearInterval;
+  readonly interval?: ErrorInterval;
 };
 
 /** The facts of a regression while its intercept is still a tensor: see `storeInterceptAsMetadata`. */

@@ -24,7 +24,7 @@ import { estimateBoostingBytes } from './memory.ts';
 import { depths, options } from './options.ts';
 import { limitTreeSize } from './prepare.ts';
 import { chooseDepth, resolveBoosting, usesEarlyStopping } from './resolve.ts';
-import { trainBoosting } from './train.ts';
+import { trainWithInterval } from './interval.ts';
 import { estimateRoundCost } from './worker-group.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { msg } from '../../../base/message.ts';
@@ -73,7 +73,7 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
   ],
   defaultMaxIter: 'same as --n-estimators',
   unused: (userOptions, data) => {
-    const { task, validationFraction, validation, loss, interval } = userOptions;
+    const { task, validationFraction, validation, loss } = userOptions;
     const hasHoldout = validationFraction > 0 || validation !== undefined;
     const stops = usesEarlyStopping(userOptions, data, hasHoldout);
     const isPatient = userOptions.earlyStoppingRounds !== 0;
@@ -95,12 +95,7 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
         userOptions.earlyStopping === true &&
         !stops &&
         (isPatient ? msg`without --validation-fraction` : msg`with --early-stopping-rounds 0`),
-      earlyStoppingRounds:
-        isPatient &&
-        !hasHoldout &&
-        interval === undefined &&
-        !stops &&
-        msg`without --validation-fraction`,
+      earlyStoppingRounds: isPatient && !hasHoldout && !stops && msg`without --validation-fraction`,
       evalMetric: !stops && !hasHoldout && 'without a validation set',
       power: loss !== 'tweedie' && msg`without --loss tweedie`,
       delta: loss !== 'huber' && msg`without --loss huber`,
@@ -124,7 +119,7 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
   axes: () => ({ remap: remapTrees, fixedClasses: true, sharedParameters: 'added trees' }),
   sampleWeights: treeWeights,
   savesFeatureStats: true,
-  train: withQuantiles(resolveThenTrain(resolveBoosting, trainBoosting)),
+  train: withQuantiles(resolveThenTrain(resolveBoosting, trainWithInterval)),
   predict: predictTrees,
   async explain(...args) {
     return (await import('../explain/explain.ts')).explainTrees(...args);

@@ -49,9 +49,7 @@ function resolveRounds(request: BoostRequest, options: Options, resolver: BoostR
   const tunes = stops && !hasHoldout;
   const { earlyStoppingRounds } = resolver.applyRule('boosting-early-stopping', {
     earlyStopping: stops,
-    // The bounds of an interval hold out rows of their own.
-    earlyStoppingRounds:
-      stops || (options.interval !== undefined && !hasHoldout) ? defaultPatience : 0,
+    earlyStoppingRounds: stops ? defaultPatience : 0,
   });
   const { nEstimators } = resolver.applyRule('boosting-rounds', {
     nEstimators: tunes && isTunedThoroughly(options, data) ? rounds.found : rounds.usual,

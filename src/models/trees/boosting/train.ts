@@ -1,7 +1,6 @@
 // Trains boosting (model.ts) with the settings that resolve.ts has chosen.
 import type { Session } from '../../core/model.ts';
 import { addSeenWeight } from '../../core/warm-start/evidence.ts';
-import { trainIntervalBounds } from './interval-bounds.ts';
 import { inferLink, lossMetadata, type Loss } from './loss.ts';
 import type { BoostSettings } from './options.ts';
 import { configureTrees, type BoostRequest, type BoostTable } from './prepare.ts';
@@ -27,7 +26,7 @@ export async function trainBoosting(
   request: BoostRequest & { readonly options: BoostSettings },
   shared: { readonly table: BoostTable; readonly loss: Loss; readonly objective?: number },
 ) {
-  const [{ options, randomState }, { table, loss }] = [request, shared];
+  const [{ options }, { table, loss }] = [request, shared];
   const { data, task } = table;
   const trees = configureTrees(table, loss, { ...options, task });
   const grow = createTrainer(session, { ...request, data }, table);
@@ -57,20 +56,5 @@ export async function trainBoosting(
   const { before, after } = fitted.validation;
   const beatsConstant = !loss.custom && !trees.first && after <= before;
   const settings = { options: isOwnTrial ? { rounds } : {} };
-  const summary = { run, objective, nIter, beatsConstant, settings };
-  const { interval: percent } = options;
-  if (percent === undefined) return { ...summary, facts, tensors: fitted.tensors };
-  const { interval, tensors } = await trainIntervalBounds(session, {
-    data,
-    options: trees,
-    percent,
-    randomState,
-    grow,
-    toModel: (end) => ({
-      model: 'boosting',
-      facts: { ...facts, ...end.facts, link: 'sum' },
-      tensors: end.tensors,
-    }),
-  });
-  return { ...summary, facts: { ...facts, interval }, tensors: [...fitted.tensors, ...tensors] };
+  return { run, objective, nIter, beatsConstant, settings, facts, tensors: fitted.tensors };
 }

@@ -1,5 +1,6 @@
 // Cuts a model of boosting after a round.
 import type { NamedTensor } from '../../store/tensors.ts';
+import { prefixTensors } from '../members.ts';
 import { listQuantileMembers } from '../quantiles.ts';
 import type { TreesMetadata } from '../stored.ts';
 
@@ -9,7 +10,20 @@ type Tensor = Pick<NamedTensor, 'name' | 'shape' | 'values'>;
 export const countRounds = (facts: TreesMetadata): number =>
   Math.max(facts.trees, ...listQuantileMembers(facts).map(({ trees }) => trees)) / facts.outputs;
 
-/** The model of the first `rounds` rounds. The bounds of an interval stay, since they were calibrated as they are. */
+/** The interval stays around the prediction of all trees, since it was calibrated on their errors. */
+function keepInterval<T extends Tensor>(
+  { interval, trees, offset }: TreesMetadata,
+  tensors: readonly T[],
+) {
+  if (interval === undefined || !('low' in interval) || interval.center) return undefined;
+  const main = tensors.filter(({ name }) => !name.includes('.'));
+  return {
+    facts: { interval: { ...interval, center: { trees, offset } } },
+    tensors: prefixTensors('center.', main),
+  };
+}
+
+/** The model of the first `rounds` rounds. */
 export function truncateTrees<Facts extends TreesMetadata, T extends Tensor>(
   { facts, tensors }: { readonly facts: Facts; readonly tensors: readonly T[] },
   rounds: number,
@@ -28,9 +42,10 @@ export function truncateTrees<Facts extends TreesMetadata, T extends Tensor>(
   const quantiles = facts.quantiles?.map((each) =>
     each.trees === undefined ? each : { ...each, trees: limit(each.trees) },
   );
+  const kept = keepInterval(facts, tensors);
   return {
-    facts: { ...facts, trees: limit(facts.trees), ...(quantiles && { quantiles }) },
-    tensors: tensors.map((tensor): T => {
+    facts: { ...facts, ...kept?.facts, trees: limit(facts.trees), ...(quantiles && { quantiles }) },
+    tensors: [...tensors, ...(kept?.tensors ?? [])].map((tensor): T => {
       const length = lengths.get(tensor.name);
       if (length === undefined) return tensor;
       const shape = tensor.shape.with(0, length);

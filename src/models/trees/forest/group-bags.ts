@@ -1,5 +1,5 @@
-// Bagging of grouped or copied rows. A bootstrap sample has some row of nearly every group, so out-of-bag scores, and the leaf size and
-// intervals that come from them, would not hold for new groups. Each tree therefore draws from all folds of groups but one,
+// Bagging of grouped or copied rows. A bootstrap sample has some row of nearly every group, so out-of-bag scores, and the leaf size
+// that comes from them, would not hold for new groups. Each tree therefore draws from all folds of groups but one,
 // and only that fold counts as out of its bag. Where the groups are copies, a row without any is in no fold, and is bagged as usual.
 import { countOccurrences } from '../../../base/lists.ts';
 import { mix } from '../../../base/mix.ts';

@@ -138,12 +138,7 @@ export type TreeShape = Pick<ForestOptions, 'minSamplesLeaf'> & {
 export const hasExactThresholds = ({ model, splitter }: Partial<ForestOptions>): boolean =>
   model === 'decision-tree' && splitter !== 'random';
 
-/** Intervals come from out-of-bag rows. */
-export const isBootstrapped = ({
-  bootstrap = false,
-  interval,
-}: Partial<Pick<ForestOptions, 'bootstrap' | 'interval'>>): boolean =>
-  bootstrap || interval !== undefined;
+export const isBootstrapped = ({ bootstrap = false }: Partial<ForestOptions>): boolean => bootstrap;
 
 /** The draws of a tree from so many rows; 0 if it takes each row once. */
 export function countDraws(options: Partial<ForestOptions>, rows: number): number {
@@ -157,7 +152,7 @@ export function listUnusedForestOptions(
   options: Partial<ForestOptions>,
   { rows, labels, targets }: Samples,
 ): Unused<keyof ForestOptions> {
-  const { task, minSamplesLeaf = 1, criterion, bootstrap, interval } = options;
+  const { task, minSamplesLeaf = 1, criterion } = options;
   const isNumber = (targets?.[0]?.labels ?? labels) === 'number';
   return {
     ...lockStepUnusedOptions,
@@ -169,7 +164,6 @@ export function listUnusedForestOptions(
     criterion:
       isNumber !== (criterion === 'squared_error' || criterion === 'poisson') &&
       `${criterion} for ${isNumber ? 'regression' : 'classification'}`,
-    bootstrap: bootstrap === false && interval !== undefined && msg`with --interval`,
     maxSamples: !isBootstrapped(options) && msg`without --bootstrap`,
   };
 }

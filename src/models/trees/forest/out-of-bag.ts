@@ -17,7 +17,7 @@ import type { TreesMetadata } from '../stored.ts';
 import { takeTrainingBins, type TrainingBins } from '../target-encoding/rows.ts';
 
 /** Rows, and the address of a bitmap for each tree: the rows that it was grown on, by default of all hosts. */
-export type Bagged = {
+type Bagged = {
   readonly data: Samples;
   readonly bags: number;
   readonly hasLocalBags?: boolean;
@@ -30,14 +30,14 @@ export type TargetForest = Omit<Bagged, 'bags'> & { readonly trained: TrainedMod
 export type OutOfBag = { readonly error: number; readonly metrics: Metrics };
 
 /**
- * Repeats the rows and their bits in the bags by the rows' weights, to at most `maxRows` rows. `sources`: the row of this host
- * that each one is a copy of. All hosts must call this.
+ * Repeats the rows and their bits in the bags by the rows' weights, to at most `maxRows` rows.
+ * All hosts must call this.
  */
-export async function resampleBags(
+async function resampleBags(
   { host: { arena }, world }: Session,
   { data, bags, trainingBins, hasLocalBags = false }: Bagged,
   { trees, maxRows = Infinity }: { readonly trees: number; readonly maxRows?: number },
-): Promise<Bagged & { readonly sources?: Int32Array }> {
+): Promise<Bagged> {
   const weights = getResamplingWeights(arena, data);
   if (weights === undefined) return { data, bags, trainingBins, hasLocalBags };
   const limit = Math.min(maxRows, limitResample(data));
@@ -58,7 +58,6 @@ export async function resampleBags(
   return {
     data: { ...takeUnweighted(arena, data, rows), rows: count, first },
     bags: resampled,
-    sources: rows,
     trainingBins: trainingBins && takeTrainingBins(arena, trainingBins, rows),
   };
 }

@@ -8,13 +8,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
 import { requireClasses, resolveTask } from '../../core/prepare/labels.ts';
 import { classMetadata } from '../../core/define.ts';
-import type {
-  Session,
-  TrainedModel,
-  TrainRequest,
-  ColumnFacts,
-  TargetsFacts,
-} from '../../core/model.ts';
+import type { Session, TrainRequest, ColumnFacts, TargetsFacts } from '../../core/model.ts';
 import { run } from '../../core/train/run.ts';
 import { countSplitFeatures } from '../feature-count.ts';
 import { checkInterval, checkTargets } from '../../core/options/regression-loss.ts';
@@ -42,7 +36,7 @@ import {
 import { agreeOnBudget, usesSparseRows } from './memory.ts';
 import { replicateBins } from '#node/models/trees/forest/replicate';
 import { gatherSamples } from '#node/models/trees/forest/gather-samples';
-import { addIntervals } from './samples.ts';
+import { addIntervals } from './interval.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
 import { mergeTargets } from '../../core/save/targets.ts';
 import { keepExactValues } from './exact-values.ts';
@@ -297,20 +291,16 @@ export async function trainForest(
     data,
     data: { targets },
     options: { interval: percent, classWeight },
-    randomState,
     from,
   } = request;
-  const { run, grown, trees, nodes, words, bags, options } =
+  const { run, grown, trees, words, bags, options } =
     known.forest ?? (await known.grower.grow(session, request.options));
-  const models: TrainedModel<TreesMetadata>[] = [];
-  for (const { trained, ...rows } of grown) {
-    const forest = { ...rows, nodes, bags, randomState, options };
-    models.push(
-      percent === undefined
-        ? trained
-        : await addIntervals(session, trained, { ...forest, percent }),
-    );
-  }
+  const growFold = (own: Session, limits: Partial<GrowOptions>) =>
+    known.grower.grow(own, request.options, limits);
+  const models =
+    percent === undefined
+      ? grown.map(({ trained }) => trained)
+      : await addIntervals(session, { ...request, percent }, { grown, options, grow: growFold });
   const nIter = trees - (options.first?.trees ?? 0);
   const combined =
     targets && mergeTargets(models.map((trained, t) => ({ ...targets[t]!, trained })));
