@@ -2,6 +2,7 @@
 //
 //   --seed N          draws the sizes; default 1
 //   --count 6,3       draws only so many short and long jobs, besides the short ones with a peer
+//   --scale X         multiplies the rows of the long jobs, so that they take about 20 s on this machine
 //   --filter REGEX    selects jobs by `LENGTH NAME`, such as `^short library`
 //   --cores 1,2,16    default 1,2,16,64. Two cores are measured, and the others are replayed
 //   --baseline DIR    also runs another built clone, in the same turns
@@ -25,6 +26,7 @@ const { values } = parseArgs({
     filter: { type: 'string', default: smoke ? '^short .*(kmeans|forest)' : '' },
     cores: { type: 'string', default: smoke ? '1,2,4' : '1,2,16,64' },
     count: { type: 'string' },
+    scale: { type: 'string', default: '1' },
     baseline: { type: 'string' },
     'no-warm-up': { type: 'boolean', default: smoke },
     'no-peers': { type: 'boolean' },
@@ -91,7 +93,7 @@ if (canTrace()) {
   const check = [python, '-c', 'import importlib.util as u; assert u.find_spec("lightgbm")'];
   const hasPeers = !values['no-peers'] && isInstalled('LightGBM', check, pythonHint);
   const [short = Infinity, long = short] = values.count?.split(',').map(Number) ?? [];
-  for (const job of drawJobs(Number(values.seed), { short, long }))
+  for (const job of drawJobs(Number(values.seed), { short, long }, Number(values.scale)))
     if (new RegExp(values.filter).test(`${job.length} ${job.name}`))
       await measureJob(job, hasPeers);
 } else console.log(`LEFT OUT: ${tracingHint}\n`);

@@ -104,10 +104,14 @@ function createJob(kind: Kind, index: number, rows: number, seed: number): Job {
 }
 
 /** Each job gets up to a quarter more than its least rows. Jobs with the same input share a file. */
-export function drawJobs(seed: number, counts: Readonly<Record<Job['length'], number>>): Job[] {
+export function drawJobs(
+  seed: number,
+  counts: Readonly<Record<Job['length'], number>>,
+  longScale: number,
+): Job[] {
   const jobs = kinds.flatMap((kind) =>
     (kind.rows as readonly number[]).map((least, index) => {
-      const factor = 1 + createPrng(seed + least).uniform() / 4;
+      const factor = (1 + createPrng(seed + least).uniform() / 4) * (index === 0 ? 1 : longScale);
       return createJob(kind, index, Number((least * factor).toPrecision(3)), seed);
     }),
   );
