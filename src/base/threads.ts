@@ -107,7 +107,8 @@ export function chooseWorkersForShortSteps(
   { steps, stepNs }: Readonly<Record<'steps' | 'stepNs', number>>,
   threads: number,
 ): number {
-  const workers = countBusyWorkers(stepNs, threads);
+  // A shorter share of a step would mostly add work: each worker reads all parameters again.
+  const workers = Math.max(1, Math.min(threads, Math.floor(stepNs / limits.workerStepNs)));
   const savedNs = steps * (stepNs - stepNs / workers);
   return savedNs < limits.workerStartNs ? 1 : workers;
 }

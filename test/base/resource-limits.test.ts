@@ -124,7 +124,7 @@ test('threads: short steps run in parallel only if the gain covers thread startu
     [enough - 1, 2, 2, 1],
     [enough, 2, 1, 1],
     [1e9, 1.9, 2, 1],
-    [enough, 3.5, 64, 7],
+    [enough, 3.5, 64, 3],
     [1, 100, 64, 1],
     [0, 100, 64, 1],
   ] as const) {
