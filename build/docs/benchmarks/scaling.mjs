@@ -113,6 +113,17 @@ export function describeTwoHosts(results) {
   ];
 }
 
+function summarizeGains(rows) {
+  const sentences = ['short', 'long'].flatMap((length) => {
+    const own = rows.filter((row) => row[1] === length && row[3] === 'Perpetuum');
+    const gains = own.map((row) => Number(row[6])).filter(Number.isFinite);
+    if (gains.length === 0) return [];
+    const range = `${Math.min(...gains)} to ${Math.max(...gains)}`;
+    return `The ${gains.length} ${length} jobs gain ${range} on 16 cores, with a median of ${median(gains).toFixed(1)}.`;
+  });
+  return sentences.join('\n');
+}
+
 export function describeManyCores(results) {
   if (!results.hasReport('cores')) return [];
   const report = results.readReport('cores');
@@ -124,11 +135,19 @@ export function describeManyCores(results) {
       'So these speedups are **predictions**, beside the measured one for two cores. They ignore memory bandwidth and contended cache lines,\n' +
       'but all threads share the caches of one core. Each is a single run; [the method](../bench/cores/README.md) has its errors.',
     formatTable(
-      [...header, '2 cores, measured', '16 cores, predicted', '64 cores, predicted'],
+      [
+        ...header,
+        '2 cores, measured',
+        '16 cores, predicted',
+        '64 cores, predicted',
+        'work on 16 ÷ on 1',
+      ],
       rows,
     ),
+    summarizeGains(rows),
     '`train` is a whole command, from a file to a saved model, and `library` one call on data in memory.\n' +
-      'The peer is LightGBM or scikit-learn, which read with polars.',
+      'The peer is LightGBM or scikit-learn, which read with polars, and the baseline is an earlier commit. *Work* is the processor time of all threads.\n' +
+      'A seed draws the jobs and their sizes, and `-` was not run. The full results begin with the conditions of the run.',
     cite('cores', report),
   ];
 }
