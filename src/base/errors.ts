@@ -202,7 +202,7 @@ export function toFault(thrown: unknown, fallback: ErrorCode = 'ERR_INTERNAL'): 
 
 /** A fault as logs and `--json` keep it. The stack loses its copy of the message, which may quote cells. */
 export function formatFault({ stack, ...fault }: Fault): Fault<string> {
-  const frames = stack?.match(/^\s+at .*/gm)?.join('\n');
+  const frames = stack?.match(/^[ \t]+at .*/gm)?.join('\n');
   const message = formatMessage(omitCells(fault.message));
   return { ...fault, message, ...(frames !== undefined && { stack: frames }) };
 }

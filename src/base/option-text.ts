@@ -25,7 +25,7 @@ export type StructuredValue =
   | QuantileLevels
   | UserCode;
 
-const quotedName = /(?<=(?:^|[,;])\s*)"(?:[^"\\]|\\.)*"/g;
+const quotedName = /"(?<=(?:^|[,;])\s*")(?:[^"\\]|\\.)*"/g;
 
 const quoteName = (name: string): string => (/[,;]|^"/.test(name) ? JSON.stringify(name) : name);
 
@@ -44,8 +44,8 @@ type Reject = (item: string) => never;
 
 export const parseClassWeights = (text: string, reject: Reject): ClassWeightList => ({
   // Labels may contain commas and equals signs, as in <=50K.
-  weights: splitList(text, /(?<==\s*[-+.\de]+\s*),/).map((pair) => {
-    const [, name, weight] = /^\s*(\S.*?)\s*=([^=]*)$/s.exec(pair) ?? [];
+  weights: splitList(text, /,(?<==\s*[-+.\de]+\s*,)/).map((pair) => {
+    const [, name, weight] = /^\s*(\S(?:.*\S)?)\s*=([^=]*)$/s.exec(pair) ?? [];
     return name === undefined ? reject(pair) : [unquoteName(name), Number(weight)];
   }),
 });

@@ -61,7 +61,7 @@ const userInfo = /^([^:/]+:\/\/)(?:[^/?#]*@|[^/?#:[]*:(?!\d*(?:[/?#]|$))[^@]*@)/
 export function redactAddress(address: string): string {
   if (!isAddress(address)) return address;
   const anonymous = address.replace(userInfo, '$1');
-  return isS3(anonymous) ? anonymous : anonymous.replace(/[?#][^]*$/, '');
+  return isS3(anonymous) ? anonymous : anonymous.replace(/[?#][^]*/, '');
 }
 
 /** Splits a command-line argument such as `--test=URL` before its address, which may contain spaces, or be empty. */

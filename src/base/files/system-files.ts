@@ -7,7 +7,7 @@ const patterns = [
   /\.(Spotlight-V100|DocumentRevisions-V100|fseventsd|Trashes|TemporaryItems|VolumeIcon\.icns|apdisk)/,
   // Windows: Explorer, the root of a volume, and the streams of a file that was copied out of NTFS.
   /desktop\.ini|(eh)?thumbs(_vista)?\.db|\$RECYCLE\.BIN|System Volume Information/,
-  /.+[:\uf03a](Zone\.Identifier|encryptable)/,
+  /^.+[:\uf03a](Zone\.Identifier|encryptable)/,
   // Linux: the root of a volume, file managers, and deleted files that are still open on NFS or FUSE.
   /lost\+found|\.Trash(-\d+)?|\.directory|\.(nfs|fuse_hidden)[\da-f]{8,}/,
   // Synology's file servers: thumbnails and metadata, in every folder.

@@ -37,7 +37,7 @@ const SPANS = [
 ] as const;
 /** FLAG: letter flags of statistics offices and laboratories. RAISED: trailing superscripts, arrows and (p). */
 const FLAG = /^([bcdefnprsuz]{1,3}|H{1,2}|L{1,2}|HI|LO|N|A)$/;
-const RAISED = /(?: *(?:\([a-z]{1,2}\)|[↑↓↗↘▲▼△▽]|[¹²³⁰-⁹ᵃ-ᶿ]+))+$/u;
+const RAISED = /(?: *(?:\([a-z]{1,2}\)|[↑↓↗↘▲▼△▽¹²³⁰-⁹ᵃ-ᶿ]))+$/u;
 /** A number with a suffix. A multiplier may be followed directly by a currency: 万円. */
 const AMOUNT =
   /^(?:[A-Z]{1,3}|Rs|Rp|kr)?\.? ?([^\p{L}]*\d[^\p{L}]*?)( *)([^\P{L}円元원]+?)[円元원]?\.?(?: *[$%]| +[A-Z]{3}| *(?:USD|EUR|GBP|CHF|SEK|NOK|DKK|kr))?$/u;
@@ -47,7 +47,7 @@ const ACCOUNT = /^\$ *(\(.*\)|-)$/;
 /** Numbers with a prefix that stops spreadsheets from converting them, as in '12, or in leftover quotes. */
 const ESCAPED_NUMBER = /^['"=]([-+.,\d]+)["']?$/;
 const POWER = /^([-+]?[\d.,]+) *(?:[x×*·] *10 *(?:\^|\*\*) *|\*\^ *|d(?=[-+]))\(?([-+]?\d+)\)?$/i;
-const RAISED_POWER = /([⁻⁺]?[⁰¹²³⁴-⁹]+)$/;
+const RAISED_POWER = /([⁻⁺]?(?<![⁰¹²³⁴-⁹])[⁰¹²³⁴-⁹]+)$/;
 /** Degrees, minutes and seconds: 52°31.2'N · 13°24'18"W */
 const ANGLE = /^([-+]?\d{1,3})° ?([\d.]+)['′’](?: ?([\d.]+)(?:["″”]|''))? ?([NSEWO])?$/;
 /** Counts on web pages: 1.2M views. */
@@ -59,12 +59,12 @@ const AT_LEAST = /(?<=\d\d|\d[KMB])\+$/i;
 const REMARK =
   /(?<=\d):-+$|(?<=\d) *(?:k\.?k\.?|v\.o\.n\.?|VH?B|FP|o\.?[nb]\.?o\.?)$|^(?:ab|from|desde|vanaf|à partir de) +(?=\$|.*\$$)/i;
 /** A pace, in minutes per kilometre or mile: 4:25 /km */
-const PACE = /^(\d+):([0-5]\d) *(?:min)? *\/ *(?:km|mi)$/i;
+const PACE = /^(\d+):([0-5]\d) *(?:min *)?\/ *(?:km|mi)$/i;
 /** Times of day that no kernel parses: 14.30 Uhr, 14h30. */
 const CLOCK = /^(\d+)(?:(?:[:.]([0-5]\d))? *Uhr| ?h ?([0-5]\d))$/i;
 /** Matches an amount with two multipliers, 10^8 and 10^4: 7억 1,000만원 */
 const TWO_MULTIPLIERS = /^(\d+ ?[億亿억]) ?([\d,]+ ?[万萬만])[円元원]?$/;
-const BARE = /^[-+$ ]*\d[\d.,' ]*[$% ]*$/;
+const BARE = /^[-+$ ]*\d[\d.,' ]*(?:[$%][$% ]*)?$/;
 const ARROW = /^([▲△↑])|^[▼▽↓]/;
 /** Suffixes of amounts and angles: debit and credit, west and east. The first of each pair means negative. */
 const SIGN_SUFFIX_PAIRS = [
@@ -109,7 +109,7 @@ function parseCompoundAmount(text: string): Amount | undefined {
   const [, leading, rest] = TWO_MULTIPLIERS.exec(text) ?? [];
   if (leading !== undefined) return { ...splitAmount(leading)!, share: parseAmount(rest!, '.') };
   const parts = text.replace(
-    / *([¼-¾⅐-⅞])/,
+    /(?<! ) *([¼-¾⅐-⅞])/,
     (_, sign: string) => ` ${sign.normalize('NFKC').replace('⁄', '/')}`,
   );
   const [match, digits, numerator, denominator] = FRACTION.exec(parts.trim()) ?? [];

@@ -4,7 +4,7 @@ import { PLAIN_NUMBER, MAX_CELL_LENGTH } from './numbers.ts';
 import { DAY_MS } from '../../base/format-day.ts';
 
 const CLOCK =
-  /^(\d\d?)([:.])(\d\d)(?!\d)(?:\2(\d\d)(?!\d))?(?:[.,](\d*))?[ \t]*(?:([ap])(?:\.[ \t]*)?m\.?[ \t]*)?(.*)$/is;
+  /^(\d\d?)([:.])(\d\d)(?!\d)(?:\2(\d\d)(?!\d))?(?:[.,](\d*))?[ \t]*(?:([ap])(?:\.[ \t]*)?m\.?[ \t]*)?(.*)/is;
 const UTC_OFFSET = /^(?:utc|gmt)?([+-])(\d\d?)(?::?(\d\d))?$/i;
 /** Hours that time zones are ahead of UTC: the zones of mail (RFC 5322) and of Europe. */
 const ZONES: Readonly<Record<string, number>> = {
@@ -31,7 +31,7 @@ const ZONES: Readonly<Record<string, number>> = {
 };
 
 /** Matches the zone name after an offset, as in +0100 (Central European Standard Time). */
-const ZONE_NAME = /[ \t]*\(.*\)$/s;
+const ZONE_NAME = /(?<![ \t])[ \t]*\(.*\)$/s;
 
 /** Minutes that a zone is ahead of UTC; NaN if it is unknown. */
 export function zoneMinutes(zone: string): number {
@@ -63,7 +63,7 @@ const insertColons = (text: string) =>
   text.replace(/^(\d\d)(\d\d)(\d\d)?(?!\d)/, (_, h, m, s = '00') => `${h}:${m}:${s}`);
 
 /** Matches the separator after a date, then the time: 4.3.2021 um 12:30 · 4 March 2021 at 12:30 */
-const TIME_MARK = /^([ \tt,:])[ \t]*(?:(?:um|at)[ \t]+)?(.*)$/is;
+const TIME_MARK = /^([ \tt,:])[ \t]*(?:(?:um|at)[ \t]+)?(.*)/is;
 
 /** The time after a date, as a fraction of the day. `text` is empty, or a time after a space, T, comma or colon. */
 function parseTimeSuffix(text: string): number {
@@ -171,6 +171,7 @@ export function parseDate(text: string, { dayFirst, yearFirst }: DateForm): numb
 
 /** Minutes that the zone after the first colon of a date is ahead of UTC; NaN if the text has no zone. */
 export function findZoneMinutes(text: string): number {
+  if (text.length > MAX_CELL_LENGTH) return NaN;
   const zone = /:[^+-]*?([+-].*|[a-z]+)$/is.exec(text)?.[1] ?? 'uhr';
   return /^uhr$/i.test(zone) ? NaN : zoneMinutes(zone.replace(ZONE_NAME, ''));
 }

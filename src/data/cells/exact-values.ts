@@ -89,7 +89,7 @@ export function classifyLiteral(text: string | null): number {
     if (Number.isSafeInteger(Number(text))) return literalKinds.small;
     return literalKinds[BigInt.asIntN(64, BigInt(text)) === BigInt(text) ? 'long' : 'wide'];
   }
-  const digits = text.replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '');
+  const digits = text.replace(/e.*|\D/gi, '').replace(/^0+|(?<!0)0+$/g, '');
   return literalKinds[digits.length <= 17 && Number.isFinite(Number(text)) ? 'float' : 'other'];
 }
 

@@ -14,7 +14,7 @@ const SEPARATOR = new RegExp(`${UNITS}|${SIGNS}`, 'iu');
 const BRACKETS = /^(?:point *)?[[({]+ *(.*?) *[\])}]+$/is;
 const PARENTHESIZED = /^([^()]*\d[^()]*?) *\(([^()]*\d[^()]*)\)$/;
 /** A unit after a number: 10 x 20 cm. */
-const UNIT = / *(?:\p{L}+\.?|["″”'′°])$/u;
+const UNIT = /(?<! ) *(?:(?<!\p{L})\p{L}+\.?|["″”'′°])$/u;
 
 /** Parses a cell with several numbers; empty for any other cell. `text` is already converted to ASCII (to-ascii.ts). */
 export function parseNumberList(text: string, decimal: ',' | '.'): readonly number[] {
@@ -22,10 +22,10 @@ export function parseNumberList(text: string, decimal: ',' | '.'): readonly numb
   // Drops the keys of {"w": 3, "h": 4}, and turns the compass letters of 52.5° N, 13.4° W into signs.
   const plain = text
     .replace(/(["']?)\p{L}+\1 *[:=] *(?=[-\d])/gu, '')
-    .replace(/([\d.]+)° ?([NSEW])\b/g, (_, number: string, side: string) =>
+    .replace(/(?<![\d.])([\d.]+)° ?([NSEW])\b/g, (_, number: string, side: string) =>
       /[SW]/.test(side) ? `-${number}` : number,
     )
-    .replace(/ *\([^()\d]*\)$/, '');
+    .replace(/(?<! ) *\([^()\d]*\)$/, '');
   const list =
     BRACKETS.exec(plain)?.[1]?.replace(/,? +/g, '; ') ?? plain.replace(PARENTHESIZED, '$1; $2');
   const numbers = list.split(SEPARATOR).map((part) =>

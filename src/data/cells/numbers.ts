@@ -6,7 +6,7 @@ export const PLAIN_NUMBER = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
 /** Blanks, currencies and percent signs around a number. */
 const DECORATION = '[ $%]*';
 const SIGNED = new RegExp(`^${DECORATION}([-+]?)${DECORATION}(.*?)([.,]-+|-?)${DECORATION}$`, 's');
-const NEGATIVE = new RegExp(`^\\(${DECORATION}(.+?)${DECORATION}\\)$`, 's');
+const NEGATIVE = new RegExp(`^\\((?=.+\\)$)${DECORATION}(.+?)${DECORATION}\\)$`, 's');
 /** Longest text that is read as a number, date or time: some patterns take time quadratic in the length. */
 export const MAX_CELL_LENGTH = 100;
 
@@ -62,7 +62,7 @@ const FORMULA = /^="(?!0\d) *(.+)"$/s;
 const ABOUT = /^(?:[~≈]|(?:ca|circa|env|etwa|about|approx|aprox|environ)(?:\.|(?= ))) */i;
 const NOTES = /(?: *(?:[*†‡]|\[[^[\]]*\]))+$/;
 /** Matches a unit before the number: CHF 70, Rs.500. */
-const UNIT_FIRST = /^([a-z]+)\.?(.*)$/is;
+const UNIT_FIRST = /^([a-z]+)\.?(.*)/is;
 /** An error margin after a number: 120 ± 5 kg */
 const ERROR = `${DECORATION}(?:±|\\+/?-)${DECORATION}[\\d.,]+${DECORATION}`;
 /** Matches a unit after the number: 8.2 kg. An e followed by digits is an exponent, not a unit. */
@@ -80,7 +80,7 @@ export function parseMeasurement(text: string, decimal: Decimal, unit: string | 
   const first = UNIT_FIRST.exec(rest);
   const [, number = '', error, last = ''] = UNIT_LAST.exec(rest) ?? [];
   // Singular and plural are the same unit: year, years.
-  const cellUnit = (first?.[1] ?? last).replace(/[\0- ]+$/, '').replace(/(.[a-z])s$/i, '$1');
+  const cellUnit = (first?.[1] ?? last).replace(/(?<![\0- ])[\0- ]+$/, '').replace(/(.[a-z])s$/i, '$1');
   const isKnown = cellUnit === '' ? rest !== text || error !== undefined : cellUnit === unit;
   return isKnown ? parseNumberLenient((first?.[2] ?? number).trim(), decimal) : NaN;
 }

@@ -2,7 +2,7 @@
 // the same rules as for files: assembly/parse/times.ts.
 import { MAX_CELL_LENGTH } from './numbers.ts';
 
-const CLOCK = /^(\d{1,6}):(\d\d)(?!\d)(?::(\d\d)(?!\d)|(?!:))(?:[.,](\d+)|(?![.,])) *(.*)$/s;
+const CLOCK = /^(\d{1,6}):(\d\d)(?!\d)(?::(\d\d)(?!\d)|(?!:))(?:[.,](\d+)|(?![.,])) *(.*)/s;
 const PART = /^(\d{1,6}(?!\d)(?:[.,]\d+)?) *([a-z]+)/i;
 const UNITS = [
   [168, /^w(eeks?)?$/i],

@@ -50,5 +50,5 @@ export function toAscii(text: string): string {
     digits.replace(MERIDIEMS, ''),
   );
   const ending = meridiem === undefined ? '' : '前전上'.includes(meridiem) ? ' am' : ' pm';
-  return plain.replace(/^ +|[\0- ]+$/g, '') + ending;
+  return plain.replace(/(?<![\0- ])[\0- ]+$/, '').replace(/^ +/, '') + ending;
 }

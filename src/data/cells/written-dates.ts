@@ -76,7 +76,7 @@ const REWRITES: readonly Rewrite[] = [
   ],
   // Cameras write 2023:04:30, and a weekday may follow the date: 2023/4/30(日).
   [/^(\d{4}):(\d\d):(\d\d)(?!:)/, '$1-$2-$3'],
-  [/ *\((?:\p{L}+\.?|[ -]*)\)(?= |$)/u, ''],
+  [/(?<! ) *\((?:\p{L}+\.?|[ -]*)\)(?= |$)/u, ''],
   [
     /^(令和|平成|昭和)(\d+|元)/,
     (_, era = '', year = '') => String(ERAS[era]! + (Number(year) || 1)),

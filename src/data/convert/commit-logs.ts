@@ -111,7 +111,7 @@ function selectBatches(log: string, names: readonly string[]): readonly string[]
 
 /** The log has the paths that the writer saw, so only the names are compared. They contain a UUID. */
 function parseBatch(path: string, text: string) {
-  const [version = '', ...lines] = text.split(/\s*\n/);
+  const [version = '', ...lines] = text.split(/(?<!\s)\s*\n/);
   if (text !== '' && version !== 'v1') throw malformedError(path, 'the version v1', version);
   return lines.map((line) => {
     const { path: part, action, size } = parseObject(line) ?? {};

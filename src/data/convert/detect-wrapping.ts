@@ -36,11 +36,11 @@ function needsRewrite({ text, whole }: FileStart): boolean {
 /** True for Weka's ARFF format: optional comments, then @relation or @attribute. */
 const looksLikeArff = (text: Buffer) =>
   /^\s*[%@]/.test(text.toString('latin1', 0, 100)) &&
-  /^(?:\s*%.*\n|\s*\n)*\s*@(?:relation|attribute)\s/i.test(text.toString('latin1'));
+  /^(?:\s*%.*\n)*\s*@(?:relation|attribute)\s/i.test(text.toString('latin1'));
 
 /** True for fastText's format, with labels in front of each text or behind it. */
 const looksLikeFastText = (text: Buffer) =>
-  /^(\s*__label__\S+\s[^\n]*(\n\s*__label__|\s*$)|([^\n]*\s__label__[^\s,]+\s*\n){2})/.test(
+  /^(\s*__label__\S+\s[^\n]*($|\n\s*(__label__|$))|([^\n]*\s__label__[^\s,]+\s*\n){2})/.test(
     text.toString('latin1', 0, 64 * 1024),
   );
 

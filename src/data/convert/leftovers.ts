@@ -10,7 +10,7 @@ const TOOL_SUFFIX =
   /(\._COPYING_|\.(in-?progress(\.[\w-]+)?|crdownload|filepart|\w{8}\.partial)|_\.gstmp)$/i;
 /** These count only after the name of another file: `rows.csv.tmp` is a leftover, `rows.tmp` may be data. */
 const COMMON_SUFFIX =
-  /(?<=\.\w+|\bpart-[\w-]+|\d_\d+)(\.(te?mp|part|partial|pending|bak|orig)|~)$/i;
+  /(?=(\.(te?mp|part|partial|pending|bak|orig)|~)$)(?<=\.\w+|\bpart-[\w-]+|\d_\d+).+/i;
 /** The AWS command line appends eight random hexadecimal digits. Decimal ones may be a date. */
 const RANDOM_SUFFIX = /(?<=\.(csv|tsv|jsonl?|parquet|gz))\.(?!\d+$)[\da-f]{8}$/i;
 

@@ -23,7 +23,7 @@ function parsePart(text: string): MimePart {
       const at = line.indexOf(':');
       return [
         line.slice(0, at).toLowerCase(),
-        line.slice(at + 1).replace(/^[ \t]+|[ \t\r]+$/g, ''),
+        line.slice(at + 1).replace(/(?<![ \t\r])[ \t\r]+$/, '').replace(/^[ \t]+/, ''),
       ] as const;
     }),
   );
@@ -56,9 +56,9 @@ function decodeQuotedPrintable(text: string): Buffer {
   return Buffer.from(plain.replace(/=([\dA-F]{2})/gi, byte), 'latin1');
 }
 
-const ENCODED_WORD = /=\?([^?*]+)[^?]*\?([BQ])\?([^?]*)\?=/gi;
+const ENCODED_WORD = /=\?([^?*]+)(?:\*[^?]*)?\?([BQ])\?([^?]*)\?=/gi;
 /** Some programs split a character between words of one charset. Each word of ISO-2022 stands alone. */
-const ENCODED_WORDS = /=\?([^?*]+)[^?]*\?[BQ]\?[^?]*\?=(?:=\?(?!iso-2022)\1\?[BQ]\?[^?]*\?=)*/gi;
+const ENCODED_WORDS = /=\?([^?*]+)(?:\*[^?]*)?\?[BQ]\?[^?]*\?=(?:=\?(?!iso-2022)\1\?[BQ]\?[^?]*\?=)*/gi;
 
 /** Decodes the subject: bytes above ASCII like the body, and encoded words such as =?utf-8?B?4oKs?=. */
 function decodeSubject(part: MimePart, mail: Mail): string {

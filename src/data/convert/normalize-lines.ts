@@ -123,7 +123,7 @@ export function createLineNormalizer(
   let rest = '';
   const normalize = (text: string) => {
     save?.(text);
-    const ended = text.includes('\r') ? text.replace(/\r+\n|\r/g, '\n') : text;
+    const ended = text.includes('\r') ? text.replace(/(?<!\r)\r+\n|\r/g, '\n') : text;
     const composed = ended.normalize('NFC');
     return joiner === undefined ? composed : joiner.push(composed);
   };

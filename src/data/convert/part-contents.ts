@@ -65,7 +65,7 @@ function shareHeader(paths: readonly string[]): boolean {
   const [shorter = '', longer = ''] = heads
     .map(([line]) => line!)
     .toSorted((a, b) => a.length - b.length);
-  const delimiter = /^[^\0]*([,;\t|])\S[^\0]*$/.exec(shorter)?.[1];
+  const delimiter = /^(?!.*\0).*([,;\t|])\S/s.exec(shorter)?.[1];
   return (
     delimiter !== undefined &&
     longer.startsWith(shorter) &&

@@ -20,7 +20,7 @@ const TEXT_EXTENSION = /\.(csv|tsv|json|jsonl|ndjson|libsvm)$/i;
 /** Parts of Hadoop, Glue, Hive and Redshift: part-r-00000, run-17-part-r-00000, 000000_0, 0000_part_00. */
 const BARE_PART = /^((run-\d+-)?part-([mr]-)?\d{5}|\d{6}_\d+(_copy_\d+)?|\w*\d{4}_part_\d+)$/;
 /** The parts of file names that differ within a table: counters and UUIDs. */
-const SERIAL = /[\da-f-]*\d[\da-f-]*/gi;
+const SERIAL = /(?<![\da-f-])[a-f-]*\d[\da-f-]*/gi;
 /** A path that ends in a date: 2026, 2026-01-05, 20260105T13, 2026/01/05/13. */
 const DATE_FOLDER = /(^|[/\\])(19|20)\d\d([-_.:T ]?\d\d|[-_/\\]\d\d?){0,5}Z?$/;
 const MARKER =
@@ -108,7 +108,7 @@ export function isTableFolder(
   const isMarked = all.some(
     ({ name }) => /(^|\/)_(SUCCESS$|committed_|spark_metadata\/)/.test(name) || isStaged(name),
   );
-  const root = folder.replace(/[/\\]+$/, '');
+  const root = folder.replace(/(?<![/\\])[/\\]+$/, '');
   const folders = files.flatMap(({ name }) =>
     [...name.matchAll(/\//g)].map(({ index }) => `${root}/${name.slice(0, index)}`),
   );

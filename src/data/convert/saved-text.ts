@@ -17,7 +17,7 @@ import { stripLiteralMarks } from './tables/json-text.ts';
 export type SaveLines = (text: string) => void;
 
 /** The line ends of normalize-lines.ts. */
-const LINE_END = /\r+\n|\r|\n/g;
+const LINE_END = /(?<!\r)\r+\n|\r|\n/g;
 const BLOCK_CHARACTERS = 2 ** 18;
 
 /** Runs `body`, which gets `save` if the task asks for its text. */

@@ -7,7 +7,7 @@ import { isAddress } from '../../base/files/address.ts';
 import { isDataFile } from './part-names.ts';
 import { compareText, expandPaths, isFolder, listFolder, toPosixPath } from './paths.ts';
 
-export const WILDCARD = /\*\*\/|\*+|\?|\[[^\]/]+\]|\{[^{}]*,[^{}]*\}/;
+export const WILDCARD = /\*\*\/|\*+|\?|\[[^\]/]+\]|\{[^{},]*,[^{}]*\}/;
 
 /** Translates a shell pattern to the source of a regular expression. */
 export function translateWildcard(pattern: string): string {
@@ -81,7 +81,7 @@ export async function expandWildcard(path: string): Promise<readonly string[]> {
 export async function expandArguments(words: readonly string[]): Promise<readonly string[]> {
   const lists: (readonly string[])[] = [];
   for (const word of words) {
-    const braces = isPattern(word) ? /\{([^{}]*,[^{}]*)\}/.exec(word) : null;
+    const braces = isPattern(word) ? /\{([^{},]*,[^{}]*)\}/.exec(word) : null;
     const matches = await (braces
       ? expandArguments(braces[1]!.split(',').map((text) => word.replace(braces[0], () => text)))
       : listMatches(word));

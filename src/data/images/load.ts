@@ -212,7 +212,7 @@ const NUMBERED =
 
 /** The text before the number in the name of a file: cat.0.jpg, great_pyrenees_12.png. */
 function parseClassFromName(image: ListedImage): string | undefined {
-  const text = /^(.*\p{L}.*?)[ ._-]*\(?\d+\)?$/u.exec(fileStem(image))?.[1];
+  const text = /^(.*\p{L}\P{L}*?)(?<![ ._-])[ ._-]*\(?(?<!\d)\d+\)?$/u.exec(fileStem(image))?.[1];
   return text === undefined || NUMBERED.test(text) ? undefined : text.normalize('NFC');
 }
 

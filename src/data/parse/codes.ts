@@ -64,7 +64,7 @@ function describeBadLabel(found: string): string {
 const countRule = `a count must be a positive integer, at most ${limits.countMax}`;
 
 function describeBadCount(found: string): string {
-  const isShare = /^\+?\d*\.?\d+(e[+-]?\d+)?$/i.test(found) && !Number.isInteger(Number(found));
+  const isShare = /^\+?(?:\d*\.)?\d+(e[+-]?\d+)?$/i.test(found) && !Number.isInteger(Number(found));
   if (!isShare) return countRule;
   return `${countRule}; weights such as tf-idf are not counts: save the raw counts instead`;
 }

@@ -7,7 +7,7 @@ import { countBlanked, type LineBatch } from './kernel.ts';
 import type { LineFormat } from './rules.ts';
 
 const [TAB, LINE_FEED, BLANK, QUOTE] = [9, 10, 32, 34];
-const ZERO = /^[-+]?(0+[.,]?0*|[.,]0+)(e[-+]?\d+)?[\s%]*$/i;
+const ZERO = /^[-+]?(0+(?:[.,]0*)?|[.,]0+)(e[-+]?\d+)?[\s%]*$/i;
 
 /** True if a row with this cell is skipped. */
 export function isSkipped({ reason, codes = [], keepsNa }: CellSkipRule, cell: Cell): boolean {

@@ -75,7 +75,7 @@ export function rejectUnknownFormat(head: FileHead): void {
 
 /** Matches the text before the first | in Vowpal Wabbit's format: empty, or a label with optional weight and tag. */
 const WABBIT_LABEL = /^\s*(((shared|[+-]?\d[\d.]*([:,]-?[\d.]+)*)\s+)+'?[^\s|]*)?$/;
-const WABBIT_VALUE = /(^|[\s|])[^\s:|]*[^\s:|\d.][^\s:|]*:[+-]?\.?\d[\d.e+-]*(?=\s|$)/i;
+const WABBIT_VALUE = /(^|[\s|])[\d.]*[^\s:|\d.][^\s:|]*:[+-]?\.?\d[\d.e+-]*(?=\s|$)/i;
 const WABBIT_NUMBERS = /^\S*( +\d+:[+-]?\.?\d[\d.e+-]*){2,}\s*$/i;
 
 /** Lines that a table with pipes would not have: `1 |a x y` has a blank on one side only, `1|a x:1` only values. */

@@ -30,7 +30,7 @@ function readIfPresent(path: string): string {
 const normalizeConfig = (text: string) =>
   text
     .replace(
-      /^(\s*)([\w.-]+)[ \t]*[=:]/gm,
+      /^([ \t]*)([\w.-]+)[ \t]*[=:]/gm,
       (_, indent, key: string) => `${indent}${key.toLowerCase()} =`,
     )
     .replace(/(?<=^\s*)\[ *(profile|services|sso-session) +(["']?)(.*?)\2 *\]/gm, '[$1.$3]');

@@ -57,7 +57,7 @@ export function formatBucketUrl(
     );
   }
   const url = new URL(endpoint ?? `https://${formatS3Host(region, variant)}`);
-  const base = url.pathname.replace(/\/+$/, '');
+  const base = url.pathname.replace(/(?<!\/)\/+$/, '');
   const isVirtual = (addressing ?? (isAmazon ? 'virtual' : 'path')) === 'virtual';
   if (isVirtual && fitsHostName(bucket, url))
     return `${url.protocol}//${bucket}.${url.host}${base}`;

@@ -29,7 +29,7 @@ async function withConnection<T>(
   body: (connection: Connection) => Promise<T>,
 ): Promise<T> {
   const { signal } = new AbortController();
-  const connection = openConnection(`${address.replace(/\/+$/, '')}/${name}`, signal);
+  const connection = openConnection(`${address.replace(/(?<!\/)\/+$/, '')}/${name}`, signal);
   try {
     return await body(connection);
   } finally {
@@ -89,7 +89,7 @@ export async function fetchVersion(address: string, name: string): Promise<strin
 
 /** The relative paths of all files in the folder of a bucket; undefined if the server does not list them. @throws ERR_DATA */
 export async function listFiles(address: string): Promise<readonly string[] | undefined> {
-  const { key: prefix } = splitAddress(`${address.replace(/\/+$/, '')}/`);
+  const { key: prefix } = splitAddress(`${address.replace(/(?<!\/)\/+$/, '')}/`);
   const listing = withConnection(address, '*', (bucket) => listObjects(bucket, prefix));
   return (await listing.catch(ignoreRefusal))?.map(({ key }) => key.slice(prefix.length));
 }
@@ -152,7 +152,7 @@ export const removeFile = (address: string, name: string): Promise<void> =>
 
 /** Asks the server for a copy. False if it does not confirm one: not every S3-compatible server can copy. */
 function copyOnServer(address: string, from: string, to: string): Promise<boolean> {
-  const path = `${address.replace(/^[^:]+:\/|\/+$/g, '')}/${from}`;
+  const path = `${address.replace(/^[^:]+:\/|(?<!\/)\/+$/g, '')}/${from}`;
   const headers = { 'x-amz-copy-source': path.split('/').map(encodeURIComponent).join('/') };
   return withConnection(address, to, ({ send }) =>
     send(

@@ -14,7 +14,7 @@ export type ListedObject = {
 
 /** Splits s3://bucket/key into `s3://bucket` and the key. */
 export function splitAddress(address: string) {
-  const [, bucket = '', key = ''] = /^([^:]+:\/\/[^/]*)\/?([^]*)$/.exec(address) ?? [];
+  const [, bucket = '', key = ''] = /^([^:]+:\/\/[^/]*)\/?([^]*)/.exec(address) ?? [];
   return { bucket, key };
 }
 

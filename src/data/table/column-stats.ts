@@ -270,7 +270,7 @@ function decodeColumnStats(
     }),
     unit: Buffer.from(bytes.subarray(4 * UNIT, 4 * NUMBER_BITS))
       .toString()
-      .replace(/\0+$/, ''),
+      .replace(/(?<!\0)\0+$/, ''),
     unitFirst: (bits & UNIT_FIRST) !== 0,
     timeBits: bits & BOTH_TIMES,
     zoneBits: i32[statsWord.zoneBits]!,

@@ -33,7 +33,7 @@ function formatSamples({ texts, first }: ColumnStats, maxCount: number): string 
 /** Patterns of cells that were garbled on export, each with an explanation. */
 const garbledPatterns: readonly (readonly [form: RegExp, what: string])[] = [
   [
-    /^\[[-+\d.e,\s]*\.\.\.[-+\d.e,\s]*\]?$/i,
+    /^\[(?=.*\.\.\.)[-+\d.e,\s]*\]?$/is,
     'arrays truncated by NumPy; write them in full with tolist()',
   ],
   [

@@ -11,7 +11,7 @@ function findLines(text: Buffer, needle: string, test: (line: string) => boolean
   const starts: number[] = [];
   for (let at = text.indexOf(needle); at >= 0 && needle !== '';) {
     const [first, last] = [text.lastIndexOf(LINE_FEED, at) + 1, text.indexOf(LINE_FEED, at)];
-    if (test(text.toString('utf8', first, last).replace(/\r+$/, ''))) starts.push(first);
+    if (test(text.toString('utf8', first, last).replace(/(?<!\r)\r+$/, ''))) starts.push(first);
     at = text.indexOf(needle, last + 1);
   }
   return starts;

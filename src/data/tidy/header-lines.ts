@@ -71,7 +71,7 @@ const ROLE = /^(class|meta|i|ignore|w|weight)?$/;
 const QUESTION_ID = /^(\{"ImportId":.*)?$/s;
 
 /** A line of dashes between header and rows, as database clients print. */
-const RULE = /^[\s|+:=]*-{3,}[-\s|+:=]*$/;
+const RULE = /^[\s|+:=]*---[-\s|+:=]*$/;
 const isRule = (row: readonly string[]): boolean =>
   RULE.test(row.join('|')) && (row.length === 1 || row.filter((cell) => cell !== '').length > 1);
 

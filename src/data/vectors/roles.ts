@@ -40,7 +40,7 @@ const hasNumbers = ({ type, numbers, others }: TypedColumn) =>
 /** Columns whose names differ only in a final number, by the rest of the name: `embedding.` or `dim`. */
 function listSeries(columns: readonly TypedColumn[]): ReadonlyMap<string, readonly TypedColumn[]> {
   const numbered = columns.filter((column) => /\d$/.test(column.name) && hasNumbers(column));
-  const series = groupBy(numbered, ({ name }) => name.replace(/\d+$/, ''));
+  const series = groupBy(numbered, ({ name }) => name.replace(/(?<!\d)\d+$/, ''));
   return new Map([...series].filter(([, members]) => members.length > 1));
 }
 

@@ -89,7 +89,7 @@ function demangle(name: string): string {
   let rest = /^_ZN(.*?)(?:17h[0-9a-f]{16})?E$/.exec(name)?.[1] ?? '';
   const words: string[] = [];
   for (;;) {
-    const [, digits = '', more = ''] = /^(\d+)(.*)$/.exec(rest) ?? [];
+    const [, digits = '', more = ''] = /^(\d+)(.*)/.exec(rest) ?? [];
     if (digits === '') return words.length > 0 && rest === '' ? words.join('::') : name;
     words.push(more.slice(0, Number(digits)));
     rest = more.slice(Number(digits));

@@ -100,7 +100,7 @@ function toBucketAddress(directory: string): string | undefined {
     throw new SystemError('ERR_CONFIG', msg`${rule}\nfor example --checkpoint s3://bucket/state`);
   }
   requirePlainAddress(directory, 'states');
-  return directory.replace(/\/+$/, '');
+  return directory.replace(/(?<!\/)\/+$/, '');
 }
 
 /** Syncs the bucket with the local folder, which may have been deleted. @throws ERR_CONFIG */
@@ -212,7 +212,7 @@ export async function withPartsDestination<T>(
   const mayWrite = group.rank === 0 || (await isWritable(directory));
   if (!mayWrite) return write(undefined);
   return withTempFolder((temp) => {
-    const address = `${directory.replace(/\/+$/, '')}/${folder}`;
+    const address = `${directory.replace(/(?<!\/)\/+$/, '')}/${folder}`;
     return write(bucketDestination(address, { path: join(temp, 'part'), description }));
   });
 }

@@ -24,7 +24,7 @@ import { unfinishedModelName } from '../guard/own-files.ts';
 import type { TrainJob } from '../job.ts';
 
 const joinPath = (parent: string, name: string) =>
-  isAddress(parent) ? `${parent.replace(/\/+$/, '')}/${name}` : join(parent, name);
+  isAddress(parent) ? `${parent.replace(/(?<!\/)\/+$/, '')}/${name}` : join(parent, name);
 
 /** Undefined if the folder has no card. @throws if that is unknown */
 const readCardText = (folder: string): Promise<string | undefined> =>
@@ -55,7 +55,7 @@ async function canWriteBeside(folder: string): Promise<boolean> {
 
 async function findFolder({ checkpoint, warmStart, settings }: TrainJob, out: string) {
   if (checkpoint !== undefined) return joinPath(checkpoint.directory, unfinishedModelName);
-  const locate = (path: string) => realpath(path).catch(() => path.replace(/\/+$/, ''));
+  const locate = (path: string) => realpath(path).catch(() => path.replace(/(?<!\/)\/+$/, ''));
   const given = [warmStart, settings].filter((path) => path !== undefined);
   const inputs = await Promise.all(given.map(locate));
   const mayReuse = async (folder: string) =>

@@ -72,7 +72,7 @@ function isSameRun(before: Partial<RunStartLine>, facts: RunInfo): boolean {
 function refuse(directory: string, names: readonly string[]): SystemError {
   const [first = ''] = names;
   const what = names.some(isRunFile) ? 'the log of another run' : `other files (${first})`;
-  const next = `use a new folder, for example --log ${directory.replace(/[\\/]+$/, '')}-2`;
+  const next = `use a new folder, for example --log ${directory.replace(/(?<![\\/])[\\/]+$/, '')}-2`;
   return new SystemError('ERR_CONFIG', `--log ${directory} must be empty, it has ${what}\n${next}`);
 }
 

@@ -47,7 +47,7 @@ function parseValues(
   model: string,
 ): SearchSpec['space'][string] {
   const isNumeric = option.type === 'number' || option.type === 'integer';
-  const [, from, to, log] = (isNumeric && /^(.+?)\.\.(.+?)(:log)?$/.exec(values)) || [];
+  const [, from, to, log] = (isNumeric && /^((?:(?!\.\.).)+)\.\.(.+?)(:log)?$/.exec(values)) || [];
   if (from === undefined || to === undefined) {
     const words = values.split(values.includes('|') ? '|' : ',');
     return words.map((word) => parseValue(option, word.trim(), model));

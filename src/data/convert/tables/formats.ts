@@ -28,7 +28,7 @@ export function classifyFormat(id: number, format: string | undefined): DisplayF
   }
   // Quoted texts, colours and languages are not part of the pattern.
   const signs =
-    format.replace(/"[^"]*"|\\.|_.|\*.|\[(?!h+\]|m+\]|s+\])[^\]]*\]/gi, '').split(';')[0] ?? '';
+    format.replace(/"[^"]*"|\\.|_.|\*.|\[(?!h+\]|m+\]|s+\])[^[\]]*\]/gi, '').split(';')[0] ?? '';
   if (/general/i.test(signs)) return 'number';
   if (/[yd]|mmm/i.test(signs)) return 'date';
   if (/\[|^[^h]*s/i.test(signs)) return 'duration';

@@ -122,7 +122,7 @@ function describeTime(kind: string, unit: string, little: boolean): Partial<Fiel
 function readString(view: DataView, at: number, size: number): string {
   return Buffer.from(view.buffer, view.byteOffset + at, size)
     .toString()
-    .replace(/\0+$/, '');
+    .replace(/(?<!\0)\0+$/, '');
 }
 
 /** Reader for cells of a type: `<f8`, `|S5`, `<U10`, `<M8[ns]`; undefined for other types. */
@@ -145,7 +145,7 @@ function createField(name: string, type: string): Field | undefined {
   if (kind !== 'U') return undefined;
   const read: CellReader = (view, at) => {
     const codes = Array.from({ length: size }, (_, i) => view.getUint32(at + i * 4, little));
-    return String.fromCodePoint(...codes).replace(/\0+$/, '');
+    return String.fromCodePoint(...codes).replace(/(?<!\0)\0+$/, '');
   };
   return { name, size: size * 4, read };
 }

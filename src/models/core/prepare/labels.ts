@@ -9,7 +9,7 @@ import { describeSimilarLabels } from '../../../data/load/classes.ts';
 
 type Labelled = Pick<Samples, 'classes' | 'rows'>;
 
-const fraction = /^[+-]?\d*[.,]\d*[1-9]\d*$/;
+const fraction = /^[+-]?\d*[.,]0*[1-9]\d*$/;
 
 /** True for over 20 distinct numeric labels, if any has a fraction or there are fewer than 10 rows per label. */
 export function hasNumericClasses({ classes, rows }: Labelled): boolean {

@@ -65,7 +65,7 @@ function formatSeconds(seconds: number): string {
 /** Like `formatNumber`, without trailing zeros. */
 const formatTick = (value: number) => {
   const text = formatNumber(value);
-  return /^−?\d+\.\d+$/.test(text) ? text.replace(/\.?0+$/, '') : text;
+  return /^−?\d+\.\d+$/.test(text) ? text.replace(/\.?(?<!0)0+$/, '') : text;
 };
 
 const curveLabel = ({ name }: Curve) =>

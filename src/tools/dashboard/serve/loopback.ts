@@ -30,7 +30,7 @@ export function readRequest(
 ): string | Refusal {
   if (!loopbackHosts.test(host))
     return { status: 403, text: 'Only requests to localhost are served.' };
-  const [, requestToken = '', ...path] = url.replace(/\?.*$/, '').split('/');
+  const [, requestToken = '', ...path] = url.replace(/\?.*/s, '').split('/');
   // Compares hashes in constant time, so that timing reveals nothing about the token.
   if (!timingSafeEqual(sha256(requestToken), sha256(token))) {
     return { status: 404, text: 'Use the full address that perpetuum printed.' };
