@@ -16,15 +16,16 @@ export const readStatistics = ({ floats, integers }: Tensors): Statistics =>
     floats('rangeFactors'),
   );
 
-/** Returns a function for the joint log-likelihood of a row and each class. `nonzeros`: the row's nonzero columns, if they are known. */
+/** Returns a function for the joint log-likelihood of a row and each class. */
 export function createBayesScorer(
   facts: BayesFacts & { readonly scale: number },
   tensors: Tensors,
-): (row: EncodedRow, nonzeros?: ArrayLike<number>) => number[] {
+): (row: EncodedRow) => number[] {
   const { features, classCounts, binarize, scale } = facts;
   const { width, lines } = measureTable(facts);
   const table = fillTable(facts, readStatistics(tensors), new Float64Array(countTableCells(facts)));
-  return (row, nonzeros = row.nonzeros) => {
+  return (row) => {
+    const { nonzeros } = row;
     const scores = Array.from(table.subarray(0, classCounts.length));
     for (let i = 0; i < (nonzeros?.length ?? features); i++) {
       const j = nonzeros?.[i] ?? i;

@@ -1,6 +1,8 @@
 // The scores behind a prediction, for one loaded row: a classifier's margins, the leaves of trees, and the distances to cluster centers.
-import { copyFloats, upTo } from '../../base/lists.ts';
+import { copyFloats, copyIndices, upTo } from '../../base/lists.ts';
 import type { SampleRow } from '../../engine/dataset/rows/samples.ts';
+import type { SampleFacts } from '../core/model/facts.ts';
+import { createSparseSummer, isMostlyZero, type EncodedRow } from '../core/predict/sparse-row.ts';
 import { createKernelScorer } from '../linear/svm/kernel/one-row.ts';
 import { createTensorLookup, type NamedTensor, type Tensors } from '../store/tensors.ts';
 import { listDecodedTrees } from '../trees/nodes.ts';
@@ -20,6 +22,21 @@ type SavedModel = Pick<TrainedModel<ColumnFacts>, 'model' | 'facts'> & {
 };
 
 type RowScorer = (row: SampleRow, baseMargins?: ArrayLike<number>) => number[];
+
+/** Returns a function for the numbers of a loaded row. If few are not 0, it takes no time for the others. */
+export function createRowExpander({
+  storage,
+  features,
+}: SampleFacts): (row: SampleRow) => EncodedRow {
+  const x: Float32Array & EncodedRow = new Float32Array(features);
+  return (row) => {
+    if (storage !== 'csr' || !isMostlyZero(row.indices.length, features)) return row.x;
+    for (const j of x.nonzeros ?? []) x[j] = 0;
+    x.nonzeros = copyIndices(row.indices);
+    x.nonzeros.forEach((j, i) => (x[j] = row.values[i]!));
+    return x;
+  };
+}
 
 /** Visits only the nonzero values of a row. A single base margin belongs to the last score. */
 function createSparseScorer(features: number, { floats }: Tensors): RowScorer {
@@ -44,14 +61,17 @@ export function createMarginScorer(saved: SavedModel): RowScorer | undefined {
     const { readRow } = tensors.find(({ name }) => name === 'embeddings')!;
     return createFmScorer(unscaled, lookup, readRow);
   }
-  if (isInFamily(saved, 'bayes')) {
-    const score = createBayesScorer(unscaled, lookup);
-    return ({ x, indices }) => score(x, indices);
+  if (isInFamily(saved, 'boosting')) {
+    const score = createTreeScorer(unscaled, readTreeValues(unscaled, lookup));
+    return ({ x }, baseMargins) => score(x, baseMargins);
   }
-  const scoreDense = isInFamily(saved, 'boosting')
-    ? createTreeScorer(unscaled, readTreeValues(unscaled, lookup))
+  const score = isInFamily(saved, 'bayes')
+    ? createBayesScorer(unscaled, lookup)
     : facts.kernel === 'rbf' && createKernelScorer(unscaled, lookup);
-  if (scoreDense) return ({ x }, baseMargins) => scoreDense(x, baseMargins);
+  if (score) {
+    const expand = createRowExpander(facts);
+    return (row) => score(expand(row));
+  }
   return isInFamily(saved, 'linear') ? createSparseScorer(facts.features, lookup) : undefined;
 }
 
@@ -85,14 +105,19 @@ export function createLeafIndexer({ facts, tensors }: SavedModel): RowScorer {
 }
 
 /** The Euclidean distance to each k-means center, in the scaled columns that the model clusters. */
-export function createDistanceScorer({ tensors }: SavedModel): RowScorer {
+export function createDistanceScorer({ facts, tensors }: SavedModel): RowScorer {
   const { floats } = createTensorLookup(tensors);
   const [centers, scales] = [floats('centres'), floats('scales')];
   const clusters = upTo(centers.length / scales.length);
-  return ({ x }) =>
-    clusters.map((k) =>
-      Math.sqrt(
-        scales.reduce((sum, s, j) => sum + (s * (x[j]! - centers[k * x.length + j]!)) ** 2, 0),
-      ),
-    );
+  const square = (k: number, j: number, x: number) =>
+    (scales[j]! * (x - centers[k * scales.length + j]!)) ** 2;
+  const expand = createRowExpander(facts);
+  const sumSquares = createSparseSummer(clusters.length, scales.length, square);
+  return (row) => {
+    const x = expand(row);
+    const sums =
+      sumSquares(x) ??
+      clusters.map((k) => scales.reduce((sum, _, j) => sum + square(k, j, x[j]!), 0));
+    return Array.from(sums, (sum) => Math.sqrt(Math.max(0, sum)));
+  };
 }

@@ -17,6 +17,7 @@ import {
   truncatedSvd,
   type PcaFacts,
 } from '../../../models/factors/pca/model.ts';
+import { createRowExpander } from '../../../models/explain/raw-scores.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { createEstimatorClass } from './estimator-class.ts';
 import { copyCodes, type CommonOptions, type FitOptions } from './estimator.ts';
@@ -141,7 +142,8 @@ export class FactorModel {
    */
   async scoreSamples<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
     const score = createDensityScorer(this.#readDistribution('scoreSamples', true));
-    return this.#predictor.mapRows(X, checks, ({ x }) => score(x));
+    const expand = createRowExpander(this.#predictor.fitted.facts);
+    return this.#predictor.mapRows(X, checks, (row) => score(expand(row)));
   }
 
   #readDistribution(member: string, needsInverse: boolean) {

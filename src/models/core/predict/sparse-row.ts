@@ -4,6 +4,10 @@
 /** `nonzeros`: ascending, and may include columns that are 0. */
 export type EncodedRow = ArrayLike<number> & { nonzeros?: readonly number[] | undefined };
 
+/** True if listing the nonzeros of a row saves time. */
+export const isMostlyZero = (nonzeros: number, columns: number): boolean =>
+  columns > 4 * (nonzeros + 16);
+
 export const sortColumns = (columns: readonly number[]): number[] =>
   [...new Set(columns)].sort((a, b) => a - b);
 

@@ -4,6 +4,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { sumBy } from '../../../base/lists.ts';
+import { createSparseSummer, type EncodedRow } from '../../core/predict/sparse-row.ts';
 import type { Tensors } from '../../store/tensors.ts';
 
 export type PcaDistribution = {
@@ -63,6 +64,31 @@ export function raiseCovariance(
   return matrix;
 }
 
+/** Returns a function for the codes of a sparse row, and for the squared length of its residual. Undefined for a dense row. */
+function createSparseProjector(pca: PcaDistribution) {
+  const [{ scales, components }, means] = [readAxes(pca), pca.tensors.floats('means')];
+  const sumTerms = createSparseSummer(components.length + 1, scales.length, (k, j, x) => {
+    const y = scales[j]! * (x - means[j]!);
+    return y * (components[k]?.[j] ?? y);
+  });
+  let gram: number[][] | undefined;
+  return (row: EncodedRow) => {
+    const sums = sumTerms(row);
+    if (sums === undefined) return undefined;
+    // The components are orthonormal only in float32, so each step of the dense form is followed exactly.
+    gram ??= components.map((a, k) =>
+      components.slice(0, k + 1).map((b) => a.reduce((sum, v, j) => sum + v * b[j]!, 0)),
+    );
+    const codes: number[] = [];
+    let residual = sums.at(-1)!;
+    gram.forEach((products, k) => {
+      codes.push(codes.reduce((code, earlier, l) => code - earlier * products[l]!, sums[k]!));
+      residual -= (2 - products[k]!) * codes[k]! ** 2;
+    });
+    return { codes, residual };
+  };
+}
+
 /** Returns a function for the log density of a loaded row. */
 export function createDensityScorer(pca: PcaDistribution): (row: ArrayLike<number>) => number {
   const { variances, noiseVariance, tensors } = pca;
@@ -73,16 +99,20 @@ export function createDensityScorer(pca: PcaDistribution): (row: ArrayLike<numbe
     2 * sumBy(scales, Math.log);
   const constant = scales.length * Math.log(2 * Math.PI) + logDeterminant;
   const rest = new Float64Array(scales.length);
-  return (row) => {
+  const projectSparse = createSparseProjector(pca);
+  const project = (row: ArrayLike<number>) => {
     scales.forEach((scale, j) => (rest[j] = scale * (row[j]! - means[j]!)));
-    let squares = 0;
     // The residual is formed, since ‖y‖² − ‖V y‖² would cancel where the noise is small.
-    components.forEach((axis, k) => {
+    const codes = components.map((axis) => {
       const code = axis.reduce((sum, v, j) => sum + v * rest[j]!, 0);
       axis.forEach((v, j) => (rest[j]! -= code * v));
-      squares += code ** 2 / variances[k]!;
+      return code;
     });
-    if (others > 0) squares += rest.reduce((sum, x) => sum + x * x, 0) / noiseVariance;
-    return -(constant + squares) / 2;
+    return { codes, residual: rest.reduce((sum, x) => sum + x * x, 0) };
+  };
+  return (row) => {
+    const { codes, residual } = projectSparse(row) ?? project(row);
+    const squares = codes.reduce((sum, code, k) => sum + code ** 2 / variances[k]!, 0);
+    return -(constant + (squares + (others > 0 ? residual / noiseVariance : 0))) / 2;
   };
 }
