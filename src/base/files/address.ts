@@ -42,7 +42,7 @@ export const toLocalPath = (remote: RemoteFiles | undefined, path: string): stri
   remote?.get(path)?.place ?? path;
 
 /** A scheme needs at least two letters, to tell it from a Windows drive. */
-const addressStart = /^[a-z][a-z\d+.-]+:\/\//i;
+const addressStart = /^[a-z][a-z\d+.-]{1,31}:\/\//i;
 
 export const isAddress = (path: string): boolean => addressStart.test(path);
 
@@ -66,7 +66,7 @@ export function redactAddress(address: string): string {
 
 /** Splits a command-line argument such as `--test=URL` before its address, which may contain spaces, or be empty. */
 export function splitArgument(argument: string): readonly [prefix: string, address: string] {
-  const start = argument.search(/\b[a-z][a-z\d+.-]+:\/\//i);
+  const start = argument.search(/\b[a-z][a-z\d+.-]{1,31}:\/\//i);
   return start < 0 ? [argument, ''] : [argument.slice(0, start), argument.slice(start)];
 }
 
@@ -83,7 +83,7 @@ export const redactStrings = <T>(data: T): T =>
 
 /** Strips the secrets from all addresses in a sentence. */
 export const redactSecrets = (text: string): string =>
-  text.replace(/\b[a-z][a-z\d+.-]+:\/\/\S+/gi, redactAddress);
+  text.replace(/\b[a-z][a-z\d+.-]{1,31}:\/\/\S+/gi, redactAddress);
 
 /** `what`: the path as it was given, such as `--log DIR`. @throws ERR_CONFIG if it is an address */
 export function requireLocalPath(path: string, what: Message, remedy: string): void {

@@ -37,9 +37,11 @@ const SPANS = [
 ] as const;
 /** FLAG: letter flags of statistics offices and laboratories. RAISED: trailing superscripts, arrows and (p). */
 const FLAG = /^([bcdefnprsuz]{1,3}|H{1,2}|L{1,2}|HI|LO|N|A)$/;
+// oxlint-disable-next-line regex/linear -- texts have at most 40 characters
 const RAISED = /(?: *(?:\([a-z]{1,2}\)|[↑↓↗↘▲▼△▽¹²³⁰-⁹ᵃ-ᶿ]))+$/u;
 /** A number with a suffix. A multiplier may be followed directly by a currency: 万円. */
 const AMOUNT =
+  // oxlint-disable-next-line regex/linear -- texts have at most 40 characters
   /^(?:[A-Z]{1,3}|Rs|Rp|kr)?\.? ?([^\p{L}]*\d[^\p{L}]*?)( *)([^\P{L}円元원]+?)[円元원]?\.?(?: *[$%]| +[A-Z]{3}| *(?:USD|EUR|GBP|CHF|SEK|NOK|DKK|kr))?$/u;
 
 /** Money in spreadsheets: $ (5) is a negative amount, and $ - is 0. */
@@ -57,6 +59,7 @@ const COUNTED =
 const AT_LEAST = /(?<=\d\d|\d[KMB])\+$/i;
 /** What sellers write beside a price: 1299:-, € 450.000 k.k., £500 ono, ab 12 €. */
 const REMARK =
+  // oxlint-disable-next-line regex/linear -- texts have at most 40 characters
   /(?<=\d):-+$|(?<=\d) *(?:k\.?k\.?|v\.o\.n\.?|VH?B|FP|o\.?[nb]\.?o\.?)$|^(?:ab|from|desde|vanaf|à partir de) +(?=\$|.*\$$)/i;
 /** A pace, in minutes per kilometre or mile: 4:25 /km */
 const PACE = /^(\d+):([0-5]\d) *(?:min *)?\/ *(?:km|mi)$/i;

@@ -31,6 +31,7 @@ const ZONES: Readonly<Record<string, number>> = {
 };
 
 /** Matches the zone name after an offset, as in +0100 (Central European Standard Time). */
+// oxlint-disable-next-line regex/linear -- texts have at most 100 characters
 const ZONE_NAME = /(?<![ \t])[ \t]*\(.*\)$/s;
 
 /** Minutes that a zone is ahead of UTC; NaN if it is unknown. */
@@ -172,6 +173,7 @@ export function parseDate(text: string, { dayFirst, yearFirst }: DateForm): numb
 /** Minutes that the zone after the first colon of a date is ahead of UTC; NaN if the text has no zone. */
 export function findZoneMinutes(text: string): number {
   if (text.length > MAX_CELL_LENGTH) return NaN;
+  // oxlint-disable-next-line regex/linear -- texts have at most 100 characters
   const zone = /:[^+-]*?([+-].*|[a-z]+)$/is.exec(text)?.[1] ?? 'uhr';
   return /^uhr$/i.test(zone) ? NaN : zoneMinutes(zone.replace(ZONE_NAME, ''));
 }

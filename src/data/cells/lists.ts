@@ -63,7 +63,7 @@ const splitNumbers = (text: string): string[] =>
 
 /** The numbers of a vector that is written as text, each as its text or 0; undefined for any other text. */
 export function splitVectorText(text: string): readonly unknown[] | undefined {
-  const [, size, indices, values = ''] = /^\((\d+), *\[(.*)\], *\[(.*)\]\)$/.exec(text) ?? [];
+  const [, size, indices, values = ''] = /^\((\d+), *\[([^\]]*)\], *\[(.*)\]\)$/.exec(text) ?? [];
   const [, pairs, length] = /^\{(.*)\}\/(\d+)$/.exec(text) ?? [];
   const body = pairs ?? (size ? values : text.replace(/^\s*[[({](.*)[\])}]\s*$/s, '$1'));
   const items = splitNumbers(body);

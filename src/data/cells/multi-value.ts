@@ -9,9 +9,12 @@ const SIGNS = ` *[:/x×*|~;] *|(?<=\\d) *\\+ *(?=\\d)| *(?<=[\\d\\p{L}%"'] *)(?<
 /** Measures of several units: 6 ft 2 in, 3 years 11 months, 12°30'. */
 const UNITS =
   " *(?:['′’°]|(?:ft|feet|foot|lbs?|st|stone|y|yrs?|years?|jahre?|d|days?|tage?|w|weeks?|h|hrs?|hours?|std|min)\\.?,?) *(?=\\d)";
+// oxlint-disable-next-line regex/linear -- texts have at most 60 characters
 const SEPARATOR = new RegExp(`${UNITS}|${SIGNS}`, 'iu');
 /** Numbers in brackets, which blanks may separate: [0.5 1.2], POINT (13.4 52.5) */
+// oxlint-disable-next-line regex/linear -- texts have at most 60 characters
 const BRACKETS = /^(?:point *)?[[({]+ *(.*?) *[\])}]+$/is;
+// oxlint-disable-next-line regex/linear -- texts have at most 60 characters
 const PARENTHESIZED = /^([^()]*\d[^()]*?) *\(([^()]*\d[^()]*)\)$/;
 /** A unit after a number: 10 x 20 cm. */
 const UNIT = /(?<! ) *(?:(?<!\p{L})\p{L}+\.?|["″”'′°])$/u;
@@ -21,6 +24,7 @@ export function parseNumberList(text: string, decimal: ',' | '.'): readonly numb
   if (text.length > 60) return [];
   // Drops the keys of {"w": 3, "h": 4}, and turns the compass letters of 52.5° N, 13.4° W into signs.
   const plain = text
+    // oxlint-disable-next-line regex/linear -- texts have at most 60 characters
     .replace(/(["']?)\p{L}+\1 *[:=] *(?=[-\d])/gu, '')
     .replace(/(?<![\d.])([\d.]+)° ?([NSEW])\b/g, (_, number: string, side: string) =>
       /[SW]/.test(side) ? `-${number}` : number,

@@ -5,7 +5,9 @@
 export const PLAIN_NUMBER = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
 /** Blanks, currencies and percent signs around a number. */
 const DECORATION = '[ $%]*';
+// oxlint-disable-next-line regex/linear -- texts have at most 100 characters
 const SIGNED = new RegExp(`^${DECORATION}([-+]?)${DECORATION}(.*?)([.,]-+|-?)${DECORATION}$`, 's');
+// oxlint-disable-next-line regex/linear -- texts have at most 100 characters
 const NEGATIVE = new RegExp(`^\\((?=.+\\)$)${DECORATION}(.+?)${DECORATION}\\)$`, 's');
 /** Longest text that is read as a number, date or time: some patterns take time quadratic in the length. */
 export const MAX_CELL_LENGTH = 100;
@@ -57,15 +59,17 @@ export const hasOtherSign = (text: string, sign: string | undefined): boolean =>
 /** A leading comparison sign, as in < 0.1. */
 const LIMIT = /^(?:[<>]=?|[≤≥]) */;
 /** Matches ="12.5", written to stop spreadsheets from converting a cell. ="0125" is a code, and does not match. */
-const FORMULA = /^="(?!0\d) *(.+)"$/s;
+const FORMULA = /^="(?!0\d) *([^ ].*)"$/s;
 /** ABOUT: prefixes of approximate numbers, as in ca. 5. NOTES: footnotes, as in 5* · 5† · 5 [a] */
 const ABOUT = /^(?:[~≈]|(?:ca|circa|env|etwa|about|approx|aprox|environ)(?:\.|(?= ))) */i;
+// oxlint-disable-next-line regex/linear -- texts have at most 48 characters
 const NOTES = /(?: *(?:[*†‡]|\[[^[\]]*\]))+$/;
 /** Matches a unit before the number: CHF 70, Rs.500. */
 const UNIT_FIRST = /^([a-z]+)\.?(.*)/is;
 /** An error margin after a number: 120 ± 5 kg */
 const ERROR = `${DECORATION}(?:±|\\+/?-)${DECORATION}[\\d.,]+${DECORATION}`;
 /** Matches a unit after the number: 8.2 kg. An e followed by digits is an exponent, not a unit. */
+// oxlint-disable-next-line regex/linear -- texts have at most 48 characters
 const UNIT_LAST = new RegExp(
   `^(\\D*\\d[\\0-\x7f\u2000-\u203f]*?)(${ERROR})?((?:e(?![+-]?\\d)|[a-df-z/]|[^\\0-\x7f\u2000-\u203f]).*)?$`,
   'is',
@@ -80,7 +84,9 @@ export function parseMeasurement(text: string, decimal: Decimal, unit: string | 
   const first = UNIT_FIRST.exec(rest);
   const [, number = '', error, last = ''] = UNIT_LAST.exec(rest) ?? [];
   // Singular and plural are the same unit: year, years.
-  const cellUnit = (first?.[1] ?? last).replace(/(?<![\0- ])[\0- ]+$/, '').replace(/(.[a-z])s$/i, '$1');
+  const cellUnit = (first?.[1] ?? last)
+    .replace(/(?<![\0- ])[\0- ]+$/, '')
+    .replace(/(.[a-z])s$/i, '$1');
   const isKnown = cellUnit === '' ? rest !== text || error !== undefined : cellUnit === unit;
   return isKnown ? parseNumberLenient((first?.[2] ?? number).trim(), decimal) : NaN;
 }

@@ -113,11 +113,13 @@ const REWRITES: readonly Rewrite[] = [
   [/^(\d{4})\.? (\p{L}{3,})\.? (\d\d?)(?!\d)\.?/u, '$3 $2 $1'],
   [/^(\d{8})_(?=\d{6}$)/, '$1T'],
   [
+    // oxlint-disable-next-line regex/linear -- texts have at most 60 characters
     /(?<=\d\.? )\p{L}{3,}(?=\.?,? \d{4})|\p{L}*[^\0-\x7f]\p{L}+(?=\.?,? \d{4})/gu,
     (name) => (months ??= buildMonthNames()).get(name.toLowerCase()) ?? name,
   ],
   [/(\d{4}) ?[грr]\.?(?!\p{L})/u, '$1'],
   // Strips a leading weekday, or any other word before a complete date.
+  // oxlint-disable-next-line regex/linear -- texts have at most 60 characters
   [/^\p{L}*[^\0-\x7f]\p{L}*\.?,? +(?=\d)/u, ''],
   [/^\p{L}+\.?,? +(?=\d\d?[-/. ]+(?:\d\d?|\p{L}{3,})[-/., ]+\d\d(?:\d\d)?(?!\d))/u, ''],
   // Words and signs before the time, and times such as 23h34.

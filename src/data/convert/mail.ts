@@ -6,7 +6,12 @@ import { createDecoder } from './encoding/decoders.ts';
 import { parseEncoding } from './encoding/names.ts';
 
 const htmlToText = (html: string): string =>
-  decodeHTML(html.replace(/<!--[^]*?-->|<(style|script)\b[^]*?<\/\1\s*>|<\/?[a-z!][^<>]*>/gi, ' '));
+  decodeHTML(
+    html.replace(
+      /<!--(?:(?!<!--)[^])*?-->|<(style|script)\b(?:(?!<\1\b)[^])*?<\/\1\s*>|<\/?[a-z!][^<>]*>/gi,
+      ' ',
+    ),
+  );
 
 /** `text`: the whole file, with one character per byte. */
 type Mail = Pick<TextSource, 'path' | 'encoding'> & { readonly text: string };
@@ -23,7 +28,10 @@ function parsePart(text: string): MimePart {
       const at = line.indexOf(':');
       return [
         line.slice(0, at).toLowerCase(),
-        line.slice(at + 1).replace(/(?<![ \t\r])[ \t\r]+$/, '').replace(/^[ \t]+/, ''),
+        line
+          .slice(at + 1)
+          .replace(/(?<![ \t\r])[ \t\r]+$/, '')
+          .replace(/^[ \t]+/, ''),
       ] as const;
     }),
   );
@@ -58,7 +66,8 @@ function decodeQuotedPrintable(text: string): Buffer {
 
 const ENCODED_WORD = /=\?([^?*]+)(?:\*[^?]*)?\?([BQ])\?([^?]*)\?=/gi;
 /** Some programs split a character between words of one charset. Each word of ISO-2022 stands alone. */
-const ENCODED_WORDS = /=\?([^?*]+)(?:\*[^?]*)?\?[BQ]\?[^?]*\?=(?:=\?(?!iso-2022)\1\?[BQ]\?[^?]*\?=)*/gi;
+const ENCODED_WORDS =
+  /=\?([^?*]+)(?:\*[^?]*)?\?[BQ]\?[^?]*\?=(?:=\?(?!iso-2022)\1\?[BQ]\?[^?]*\?=)*/gi;
 
 /** Decodes the subject: bytes above ASCII like the body, and encoded words such as =?utf-8?B?4oKs?=. */
 function decodeSubject(part: MimePart, mail: Mail): string {

@@ -7,7 +7,7 @@ import { isAddress } from '../../base/files/address.ts';
 import { isDataFile } from './part-names.ts';
 import { compareText, expandPaths, isFolder, listFolder, toPosixPath } from './paths.ts';
 
-export const WILDCARD = /\*\*\/|\*+|\?|\[[^\]/]+\]|\{[^{},]*,[^{}]*\}/;
+export const WILDCARD = /\*\*\/|\*+|\?|\[[^\]/]{1,255}\]|\{[^{},]*,[^{}]*\}/;
 
 /** Translates a shell pattern to the source of a regular expression. */
 export function translateWildcard(pattern: string): string {

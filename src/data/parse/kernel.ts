@@ -162,7 +162,9 @@ function extractOffendingText(
   { thread: { bytes, scratch }, task: { rules } }: LineBatch,
   at: number,
 ): string {
-  const [line = ''] = bytes.toString('utf8', at - scratch, at - scratch + 200).split(/(?<!\r)\r*\n/, 1);
+  const [line = ''] = bytes
+    .toString('utf8', at - scratch, at - scratch + 200)
+    .split(/(?<!\r)\r*\n/, 1);
   if (line === '') return '';
   if (rules.kind === 'libsvm' || rules.kind === 'bags') return /^\S*/.exec(line)?.[0] ?? '';
   if (rules.kind === 'triples') return /^,|^[^\s,]*/.exec(line)?.[0] ?? '';

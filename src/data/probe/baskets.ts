@@ -47,7 +47,9 @@ const areDistinct = (cells: readonly string[]) => new Set(cells).size === cells.
 
 /** True for numbered names: Item 1,Item 2,Item 3 */
 function areNumbered(cells: readonly string[]): boolean {
-  const stems = cells.flatMap((cell) => /^(.*\p{L}\P{L}*?)[ _.-]?(?<!\d)\d+$/u.exec(cell)?.[1] ?? []);
+  const stems = cells.flatMap(
+    (cell) => /^(.*\p{L}\P{L}*?)[ _.-]?(?<!\d)\d+$/u.exec(cell)?.[1] ?? [],
+  );
   return stems.length > 1 && new Set(stems).size === 1;
 }
 

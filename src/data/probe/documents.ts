@@ -47,7 +47,9 @@ const countWords = (cell: string) =>
 /** A first line with the name of a text column is a header, however few rows follow. `task.names`: further such names. */
 export function addHeaderHints(head: FileHead, task: ProbeTask): ProbeTask {
   const known = [...textColumnNames, ...(task.names ?? [])].map((name) => name.toLowerCase());
-  const cells = readHeadLines(head, 1)[0]?.text.split(/\s*"?[,;|\t]"?\s*|^\s*"|"?\s*$/) ?? [];
+  const cells =
+    readHeadLines(head, 1)[0]?.text.split(/(?:(?<!\s)\s+)?"?[,;|\t]"?\s*|^\s*"|"?(?<!\s)\s*$/) ??
+    [];
   return { ...task, names: cells.filter((cell) => known.includes(cell.toLowerCase())) };
 }
 

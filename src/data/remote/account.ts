@@ -33,7 +33,10 @@ const normalizeConfig = (text: string) =>
       /^([ \t]*)([\w.-]+)[ \t]*[=:]/gm,
       (_, indent, key: string) => `${indent}${key.toLowerCase()} =`,
     )
-    .replace(/(?<=^\s*)\[ *(profile|services|sso-session) +(["']?)(.*?)\2 *\]/gm, '[$1.$3]');
+    .replace(
+      /\[(?<=^[ \t]*\[) *(profile|services|sso-session) +(?! )(["']?)(.*?)\2(?<! ) *\]/gm,
+      '[$1.$3]',
+    );
 
 /** The config and credentials files. The SDK is given their text, since it would read each only once, and hide errors. */
 async function readProfiles({ externalDataInterceptor, getHomeDir, parseKnownFiles }: AwsSdk) {

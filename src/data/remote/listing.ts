@@ -37,7 +37,7 @@ export async function listPage(
     async ({ body }) => {
       const text = await readText(body);
       const isCut =
-        /<ListBucketResult[^>]*(?<!\/)>/.test(text) && !text.includes('</ListBucketResult>');
+        /<ListBucketResult[^<>]*(?<!\/)>/.test(text) && !text.includes('</ListBucketResult>');
       if (isCut) throw new Error('the listing is truncated');
       return text;
     },

@@ -6,6 +6,7 @@ export const isTotalName = (text: string): boolean => TOTAL.test(text.trim());
 
 /** Matches the label of a subtotal row, "North total" or "Total North", and captures the group's name. */
 const SUBTOTAL =
+  // oxlint-disable-next-line regex/linear -- texts have at most 100 characters
   /^(?:(.+?)[ :-]+(?:sub-?)?(?:total|totals|totale|summe|gesamt|ergebnis|somme|suma|totaal|итог)|(?:sub-?)?(?:total|totale|totaal|summe|gesamt)[ :-]+(.+))$/i;
 
 /** Names of statistics. They are dropped only after a total: "Max" may be a name, and "media" a sector. */

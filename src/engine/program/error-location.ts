@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { mapToSource } from '#node/base/files/source-map';
 
 /** `push (file:///p.mjs:3:7)` or `file:///p.mjs:3:7`: the URL, line and column of a frame. */
+// oxlint-disable-next-line regex/linear -- it reads the frames of a stack
 const framePattern = /(file:\/\/\S+?)(?:\?[^\s:)]*)?:(\d+):(\d+)\)?$/;
 
 /**

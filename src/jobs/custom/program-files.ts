@@ -12,7 +12,8 @@ import type { ProgramOrigin } from './custom-runs.ts';
 
 const SOURCE_NAME = /\.[cm]?[jt]sx?$/;
 /** Comments that start a line, and imports of types. */
-const INERT = /^[ \t]*(\/\/.*|\/\*[^]*?\*\/|(import|export)\s+type\s[\w\s{},*$]*from\s*['"].*?['"])/gm;
+const INERT =
+  /^[ \t]*(\/\/.*|\/\*[^]*?\*\/|(import|export)\s+type\s[\w\s{},*$]*from\s*['"].*?['"])/gm;
 const IMPORT = /\b(?:from|import|(?:import|require)\s*\()\s*(['"`])([^'"`\n]+)\1/g;
 const READ = /\b(?:new URL|readFile(?:Sync)?|openSync)\s*\(\s*(['"`])([^'"`\n]+)\1/g;
 

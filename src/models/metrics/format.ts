@@ -15,7 +15,7 @@ export const formatShare = (share: number | null) =>
   share === null ? '-' : `${(100 * share).toFixed(1)}%`;
 /** Formats 4000 as `4,000`, and rounds a weighted count. Intl would take 10 ms to load. */
 export const formatCount = (count: number) =>
-  String(Math.round(count)).replace(/\B(?=(\d{3})+$)/g, ',');
+  String(Math.round(count)).replace(/\B(?=(\d{3}){1,6}$)/g, ',');
 /** Three significant digits, or more if needed to tell apart numbers that differ by `step`: 42.013 and 42.028. */
 export function formatSignificant(value: number, step = Infinity): string {
   const digits = Math.floor(Math.log10(Math.abs(value))) - Math.floor(Math.log10(step)) + 1;

@@ -20,7 +20,8 @@ type Attribute = {
 };
 
 /** One value up to the next separator: single-quoted, double-quoted or bare. */
-const TOKEN = /\s*(?!\s)(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|([^,\t]*[^,\t ]|)) *(?:[,\t]|$)/y;
+const TOKEN =
+  /\s*(?!\s)(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|([^,\t]*[^,\t ]|)) *(?:[,\t]|$)/y;
 const NAME = /^@attribute\s+(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|([^\s{]+))\s*(.*)/i;
 
 const unescape = (text: string) => text.replace(/\\(.)/g, '$1');
