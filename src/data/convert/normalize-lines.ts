@@ -88,7 +88,7 @@ function createJoiner(path: string, delimiter: string) {
     open = opens < 0 ? undefined : { line: number, at: opens };
     if (open !== undefined) return;
     const whole = record.map((one) => one.line).join(' ');
-    joined.push(whole, ...record.slice(1).map(() => ''));
+    joined.push(whole + '\n'.repeat(record.length - 1));
     [record, length] = [[], 0];
   };
   const flush = () => {

@@ -18,7 +18,7 @@ function findClosingQuote(line: string, at: number): number {
 
 /** Index of an unclosed quote, or −1. Scans from `at`, which must begin a field or follow a closing quote. */
 export function findUnclosedQuote(line: string, delimiter: string, at: number): number {
-  for (let from = at; line.includes(QUOTE, from); from += 1) {
+  for (let from = at, last = line.lastIndexOf(QUOTE); from <= last; from += 1) {
     while (isBlank(line[from], delimiter)) from += 1;
     if (line[from] === QUOTE) {
       const end = findClosingQuote(line, from + 1);

@@ -61,12 +61,12 @@ const findSecondTable = (rows: readonly Row[], names: readonly string[]) =>
     const [before, next] = [rows[i - 1], rows[i + 1]];
     if (i <= MIN_ROWS || before === undefined || next === undefined || !isBlank(before))
       return false;
-    if (isSpacing(rows, i)) return false;
+    if (isBlank(row) || isSpacing(rows, i)) return false;
     const isRepeated = row.cells.every((cell, column) => cell === (names[column] ?? ''));
     return (
       !isRepeated &&
       !isBlank(next) &&
-      looksLikeHeader(row, rows.slice(0, i).slice(-SAMPLE_ROWS), next)
+      looksLikeHeader(row, rows.slice(Math.max(0, i - SAMPLE_ROWS), i), next)
     );
   });
 
@@ -90,7 +90,8 @@ export function findFooter(all: readonly Row[], { names, columns }: Dialect) {
     (row: Row) => NOTE.test(row.cells[0]!),
     (row: Row) => !isBlank(row) && row.cells.length < columns - 1,
   ];
-  const isNote = (row: Row) => isLone(row) && signs.some((has) => has(row) && !rows.some(has));
+  const unique = signs.filter((has) => rest.some(has) && !rows.some(has));
+  const isNote = (row: Row) => isLone(row) && unique.some((has) => has(row));
   // Spreadsheets write an empty row as separators only.
   const first = rest.findIndex(rest.every(isBlank) ? ({ line }) => line.text !== '' : isNote);
   const footerStart = first < 0 || rowsEnd < MIN_ROWS ? second : rowsEnd + first;

@@ -125,7 +125,7 @@ function chooseResumePartitions(
 
 /** The location of a state's part files, given their folder in `withStates`. */
 const locateParts = (directory: string, folder: string) =>
-  isS3(directory) ? `${directory.replace(/\/+$/, '')}/${basename(folder)}` : folder;
+  isS3(directory) ? `${directory.replace(/(?<!\/)\/+$/, '')}/${basename(folder)}` : folder;
 
 /** On rank 0: locks the folder, and reads its usable states. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
 async function openStates(job: CheckpointedJob, hooks: JobHooks, verify: typeof verifyStateFiles) {

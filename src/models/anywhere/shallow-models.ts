@@ -68,10 +68,7 @@ export const shallowModels: ModelOpeners = {
   'isolation-forest': vectorModelOpener(createAnomalyScorer, { allowsNaN: true }),
   pca: vectorModelOpener(createPcaProjector),
   'truncated-svd': vectorModelOpener(createPcaProjector),
-  'naive-bayes': scoreModelOpener((...saved: Parameters<typeof createBayesScorer>) => {
-    const score = createBayesScorer(...saved);
-    return (row) => score(row);
-  }),
+  'naive-bayes': scoreModelOpener(createBayesScorer),
   'gaussian-mixture': openMixtureModel,
   'neighbour-search': vectorModelOpener(createIndexFinder),
   umap: vectorModelOpener(createUmapProjector),
