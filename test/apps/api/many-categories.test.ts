@@ -1,0 +1,106 @@
+// Rows of many categories and words are almost all zeros. Calls that skip the zeros agree with those that do not.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../../src/base/lists.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import * as P from '../../../src/index.ts';
+import { findFitted } from '../../../src/apps/api/fitted/fitted.ts';
+import { createEncoder } from '../../../src/models/anywhere/samples.ts';
+import { createDensityScorer } from '../../../src/models/factors/pca/likelihood.ts';
+import { createTensorLookup } from '../../../src/models/store/tensors.ts';
+import { assertRefused } from '../../helpers/refused-calls.ts';
+
+const prng = createPrng(1);
+const drawWord = () => `w${'abcdefghij'[prng.below(10)]}${'abcdefghij'[prng.below(10)]}`;
+const rows = upTo(600).map((i) => ({
+  size: i % 7 === 0 ? null : 10 * prng.uniform(),
+  shop: `shop ${i % 300}`,
+  note: upTo(i % 4)
+    .map(drawWord)
+    .join(' '),
+}));
+const y = rows.map((_, i) => i % 3);
+const table = { categorical: ['shop'], text: ['note'], missing: 'category' } as const;
+const common = { threads: 1, table };
+const brief = { ...common, maxIter: 2 };
+const few = { ...brief, nComponents: 2 };
+
+function assertClose(found: ArrayLike<number> | number, expected: ArrayLike<number> | number) {
+  const [a, b] = [found, expected].map((x) => (typeof x === 'number' ? [x] : Array.from(x)));
+  assert.ok(
+    a!.length === b!.length && a!.every((x, k) => Math.abs(x - b![k]!) <= 1e-6 * (1 + Math.abs(x))),
+    `${a} and ${b}`,
+  );
+}
+
+/** The numbers that a model reads of each row, as dense lists. */
+function encodeRows(model: object): number[][] {
+  const { facts } = findFitted(model)!;
+  return rows.slice(0, 12).map((row) => Array.from(createEncoder(facts as never)(row)));
+}
+
+test.after(P.close);
+
+const members = [new P.MultinomialNB(common), new P.LogisticRegression({ ...brief, C: 1 })];
+for (const [estimator, method] of [
+  [members[1], 'predictProbaOne'],
+  [members[0], 'predictProbaOne'],
+  [new P.FMClassifier(few), 'predictProbaOne'],
+  [new P.MLPClassifier({ ...brief, hiddenLayerSizes: [3] }), 'predictProbaOne'],
+  [
+    new P.VotingClassifier({ estimators: members.map((one, i) => [`m${i}`, one]), voting: 'soft' }),
+    'predictProbaOne',
+  ],
+  [new P.KMeans({ ...brief, nClusters: 4, nInit: 1 }), 'predictOne'],
+  [new P.GaussianMixture({ ...few, covarianceType: 'diag' }), 'scoreSampleOne'],
+  [new P.PCA({ ...common, nComponents: 2 }), 'transformOne'],
+  [new P.NMF(few), 'transformOne'],
+] as const) {
+  test(`${estimator.constructor.name}.${method}: a row gives what its dense numbers give`, async () => {
+    const model = await estimator.fit(rows, method === 'predictProbaOne' ? y : undefined);
+    for (const [i, dense] of encodeRows(model).entries())
+      assertClose(model[method](rows[i]), model[method](dense));
+  });
+}
+
+test('a row lists its few columns, and a refused row leaves nothing behind', async () => {
+  const { facts } = findFitted(await members[0]!.fit(rows, y))!;
+  const encode = createEncoder(facts as never);
+  const expected = Array.from(encode(rows[3]!));
+  const { nonzeros } = encode(rows[3]!) as { nonzeros?: number[] };
+  assert.equal(
+    nonzeros,
+    [...expected.keys()].filter((j) => expected[j] !== 0),
+  );
+  await assertRefused(() => encode({ size: 1, shop: 'shop 9' }), 'must have "note"');
+  assert.equal(Array.from(encode(rows[3]!)), expected);
+});
+
+for (const [estimator, method] of [
+  [new P.KMeans({ ...brief, nClusters: 4, nInit: 1 }), 'transform'],
+  [new P.PCA({ ...common, nComponents: 3 }), 'scoreSamples'],
+] as const) {
+  test(`${estimator.constructor.name}.${method}: sparse rows give what the formula gives`, async () => {
+    const model = await estimator.fit(rows);
+    const [found, dense] = [await model[method](rows.slice(0, 12)), encodeRows(model)];
+    const fitted = findFitted(model)!;
+    const scoreDense =
+      method === 'transform' ? createDistances(fitted) : createDensity(model, fitted);
+    for (const [i, x] of dense.entries()) assertClose(found[i], scoreDense(x));
+  });
+}
+
+function createDistances({ tensors }) {
+  const { floats } = createTensorLookup(tensors);
+  const [centres, scales] = [floats('centres'), floats('scales')];
+  return (x: number[]) =>
+    upTo(4).map((k) =>
+      Math.hypot(...x.map((value, j) => scales[j]! * (value - centres[k * x.length + j]!))),
+    );
+}
+
+function createDensity({ noiseVariance }, { facts: { variances }, tensors }) {
+  return createDensityScorer({ variances, noiseVariance, tensors: createTensorLookup(tensors) });
+}
+
+test.run();

@@ -1,0 +1,43 @@
+// A model of several targets reads the rows once, and predicts what the model of each target does.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../../src/base/lists.ts';
+import * as P from '../../../src/index.ts';
+import { assertRefused } from '../../helpers/refused-calls.ts';
+
+const rows = upTo(80).map((i) => ({
+  price: (i * 7) % 31,
+  city: ['Oslo', 'Paris'][i % 2]!,
+  size: (i * 7) % 31 > 15 ? 'large' : 'small',
+  isNew: i % 2 === 0,
+  floor: i % 3,
+}));
+const targets = ['size', 'isNew', 'floor'] as const;
+
+test.after(P.close);
+
+test('predict: each cell is read once, and each target has its own classes', async () => {
+  const model = await new P.GaussianNB({ threads: 1 }).fitTargets(rows, targets);
+  let reads = 0;
+  const predicted = await model.predict(
+    rows.map(({ price, city }) => ({
+      city,
+      get price() {
+        return (reads++, price);
+      },
+    })),
+  );
+  assert.is(reads, rows.length);
+  for (const name of targets)
+    assert.equal(
+      predicted.map((row) => row[name]),
+      await model.of(name).predict(rows),
+    );
+  assert.equal(await model.predict(rows.values(), { strict: true }), predicted);
+  assert.equal(await model.predict(rows.slice(0, 2)), predicted.slice(0, 2));
+  assert.equal(await model.predict([]), []);
+  const strict = () => model.predict([{ price: 1, city: 'Rome' }], { strict: true });
+  await assertRefused(strict, 'must be one of', 'ERR_DATA');
+});
+
+test.run();
