@@ -7,9 +7,6 @@ export function formatNumber(value: number): string {
   return String(Number(value.toPrecision(6)));
 }
 
-/** 1,234,567. */
-export const formatCount = (count: number): string => count.toLocaleString('en-US');
-
 export function formatBytes(bytes: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB'];
   let value = bytes;

@@ -1,7 +1,6 @@
 // Accounts for every row of an input: records read = rows used + rows skipped. The three have separate sources: the
 // lines of a text or the metadata of a typed table; the rows that the hosts hold or write; and the rules that skip rows.
 import { SystemError } from './errors.ts';
-import { formatCount } from './format.ts';
 import { sumBy } from './lists.ts';
 import { limits } from './limits.ts';
 
@@ -68,6 +67,8 @@ export const skipRows = (counts: RowCounts, skipped: SkippedRows): RowCounts =>
 /** The field of a result. A job that has read no data has none. */
 export const pickRowCounts = (from: { readonly rowCounts?: RowCounts } | undefined) =>
   from?.rowCounts && { rowCounts: from.rowCounts };
+
+const formatCount = (count: number) => count.toLocaleString('en-US');
 
 /** `1,000 rows read, 988 used, 12 skipped (missing label: 11, total: 1)` */
 export function formatRowCounts({ read, used, skipped }: RowCounts): string {

@@ -2,7 +2,6 @@
 // so such a table grows with rows × keys. Keys that a job does not use get no column, and too sparse a table is refused.
 import { foldName } from '../../base/column-names.ts';
 import { SystemError } from '../../base/errors.ts';
-import { formatCount } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
 import { countOccurrences } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
@@ -46,9 +45,9 @@ export function checkSparsity(path: string, size: TableSize, names: Iterable<str
   if (cells <= Math.max(sparseCellsMax, cellsPerValueMax * size.values)) return;
   const fields = Array.from(names, (name) => name.slice(0, Math.max(0, name.indexOf('.'))));
   const [field] = [...countOccurrences(fields)].sort((a, b) => b[1] - a[1])[0]!;
-  const keys = `the keys of ${field === '' ? 'the records' : `"${field}"`} make ${formatCount(size.columns)} columns`;
-  const actual = `${formatCount(cells)} cells for ${formatCount(size.values)} values`;
-  const rule = `the limit is ${formatCount(sparseCellsMax)} cells, or ${cellsPerValueMax} for each value`;
+  const keys = `the keys of ${field === '' ? 'the records' : `"${field}"`} make ${size.columns} columns`;
+  const actual = `${cells} cells for ${size.values} values`;
+  const rule = `the limit is ${sparseCellsMax} cells, or ${cellsPerValueMax} for each value`;
   const remedy = msg`leave them out with --drop, write them as a list of tags, or name the fields to read with --columns`;
   throw new SystemError('ERR_LIMIT', msg`${path}: ${keys}, with ${actual}; ${rule}\n${remedy}`);
 }

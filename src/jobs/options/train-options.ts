@@ -69,7 +69,7 @@ export const splitOptions = {
 function parseCosts(value: string) {
   const costs = new Map(
     value.split(',').map((part) => {
-      const [, name = '', cost = ''] = /^\s*(fn|fp)\s*=\s*(\d*\.?\d+)\s*$/.exec(part) ?? [];
+      const [, name = '', cost = ''] = /^\s*(fn|fp)\s*=\s*((?:\d*\.)?\d+)\s*$/.exec(part) ?? [];
       return [name, Number(cost)] as const;
     }),
   );

@@ -1,7 +1,6 @@
 // Reads JSON records as the rows of a table. The records are concatenated, as in JSON lines, or in an array. A record
 // is an object keyed by column, or an array of cells. Uses no Node APIs, because web pages run it too.
 import { SystemError } from '../../../base/errors.ts';
-import { formatBytes } from '../../../base/format.ts';
 import { limits } from '../../../base/limits.ts';
 import { quoteExcerpt, positionedError } from '../../parse/codes.ts';
 import type { Cell } from './cells.ts';
@@ -121,14 +120,8 @@ function createRecordSplitter(path: string) {
     },
     end(): void {
       skipGap(rest);
-      if (open)
-        throw positionedError(
-          path,
-          line,
-          1,
-          'a list of records must end with ]; the file may be truncated',
-          'the end of the file',
-        );
+      const rule = 'a list of records must end with ]; the file may be truncated';
+      if (open) throw positionedError(path, line, 1, rule, 'the end of the file');
     },
   };
 }
@@ -139,7 +132,7 @@ function suggestRows(path: string): string {
 }
 
 function longRecordError(path: string, line: number): SystemError {
-  const rule = `a JSON object can have at most ${formatBytes(limits.jsonRecordBytes)}, and this one has more`;
+  const rule = `a JSON object can have at most ${limits.jsonRecordBytes / 2 ** 20} MiB, and this one has more`;
   return new SystemError('ERR_LIMIT', `${path}:${line}: ${rule}; ${suggestRows(path)}`);
 }
 
