@@ -136,7 +136,7 @@ export function splitAt(parts: Int32Array, held: number): Split {
  * Holds out each of `count` parts in turn. The training rows of a split are listed when they are read, and only the last
  * list is kept: those of all folds would take rows × folds of memory.
  */
-export function splitAtEach(parts: Int32Array, count: number): Split[] {
+function splitAtEach(parts: Int32Array, count: number): Split[] {
   const [starts, rows] = [new Int32Array(count + 1), new Int32Array(parts.length)];
   for (let row = 0; row < parts.length; row++) starts[parts[row]!]!++;
   for (let part = 1; part <= count; part++) starts[part]! += starts[part - 1]!;
