@@ -77,21 +77,23 @@ const takeCheaper = (first: Costs, second: Costs): Costs =>
 async function measureGrowth(job: Job): Promise<Growth[]> {
   const measure = (factor: number, suspects?: ReadonlySet<string>) =>
     measureJob(library, job, factor * job.size, suspects);
+  const listSuspects = (growths: readonly Growth[], maxMs: number) =>
+    new Set(growths.flatMap((one) => (isExcessive(one) && one.large.ms < maxMs ? one.name : [])));
   let usual = takeCheaper(await measure(1), await measure(1));
   let large = await measure(10);
-  const suspects = new Set(
-    compare(job, usual, large).flatMap((growth) =>
-      isExcessive(growth) && growth.large.ms < 1000 ? growth.name : [],
-    ),
-  );
+  const suspects = listSuspects(compare(job, usual, large), 1000);
   if (suspects.size > 0) {
     large = takeCheaper(large, await measure(10, suspects));
     usual = takeCheaper(usual, await measure(1, suspects));
   }
+  const growths = compare(job, usual, large);
+  // A quick call may only have outgrown a cache. The next factor of ten tells.
+  const quick = listSuspects(growths, 100);
+  const larger = { ...job, size: 10 * job.size };
+  const again = quick.size > 0 ? compare(larger, large, await measure(100, quick)) : [];
   // WebAssembly memory does not shrink, and would hide the next job's.
-  if (Object.values(large).some((cost) => typeof cost === 'object' && cost.MiB > 4 * noiseMiB))
-    await library.close();
-  return compare(job, usual, large);
+  if (quick.size > 0 || growths.some((one) => one.large.MiB > 4 * noiseMiB)) await library.close();
+  return growths.map((one) => again.find(({ name }) => name === one.name) ?? one);
 }
 
 const formatRow = (growth: Growth) => [

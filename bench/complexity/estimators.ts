@@ -52,7 +52,7 @@ const subjects: Partial<Record<keyof Library, Subject>> = {
   MetricLearning: classifier(few, 0.5),
   KMeans: { options: { nClusters: 3, nInit: 1, maxIter: 3 } },
   GaussianMixture: { options: { ...few, covarianceType: 'diag' } },
-  DBSCAN: { options: { eps: 0.05 } },
+  DBSCAN: { options: { eps: 0.01 }, scale: 4 },
   HDBSCAN: { scale: 0.5 },
   UMAP: { options: { nEpochs: 5, nNeighbors: 5 }, scale: 0.5 },
   NearestNeighbors: { scale: 0.5 },
