@@ -55,6 +55,7 @@ function compare({ subject, axis, size }: Job, usual: Costs, large: Costs): Grow
     if (typeof other === 'string') return (refusals.push(`- ${title}: ${other}`), []);
     const isVocabulary = cost.isRowCall && /categories|words|users|items/.test(axis);
     return {
+      name,
       title,
       size,
       usual: cost,

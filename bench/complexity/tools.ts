@@ -133,7 +133,7 @@ const ratingJobs = ['users', 'items', 'duplicates'].map((axis) =>
 );
 
 const documentJobs = ['rows', 'words', 'length'].map((axis) =>
-  defineJob('LatentDirichletAllocation', axis, 1000, async ({ P, size, time, timeRow }) => {
+  defineJob('LatentDirichletAllocation', axis, 1000, async ({ P, size, time }) => {
     const [count, length] = axis === 'length' ? [10, size] : [size, 10];
     const words = axis === 'words' ? size : 200;
     const texts = upTo(count).map((row) =>
@@ -144,7 +144,6 @@ const documentJobs = ['rows', 'words', 'length'].map((axis) =>
     const estimator = new P.LatentDirichletAllocation({ nComponents: 4, maxIter: 2, threads });
     const model = (await time('fit', () => estimator.fit(texts)))!;
     await time('transform', () => model.transform(texts));
-    await timeRow('transformOne', () => model.transformOne(texts[0]!));
   }),
 );
 
