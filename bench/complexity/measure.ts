@@ -53,7 +53,8 @@ export async function measureJob(
   const costs: Costs = {};
   const time: Context['time'] = async (name, call) => {
     // Later calls need the results of these.
-    if (isSkipped(name)) return /^(fit|save)/.test(name) ? call() : undefined;
+    const isNeeded = name.startsWith('fit') || (name === 'save' && !isSkipped('load'));
+    if (isSkipped(name)) return isNeeded ? call() : undefined;
     try {
       const [result, cost] = await measureCall(call, repeatedMs);
       costs[name] = cost;
