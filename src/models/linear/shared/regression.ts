@@ -15,7 +15,7 @@ import { linearAxes } from '../axes.ts';
 import { checkLassoState } from '../stored.ts';
 import { explainLinearModel } from './explain.ts';
 import { createRegressionModel } from './linear-model.ts';
-import { linearScore, type LinearScoreOptions } from './score.ts';
+import { linearScore, scoreFewRows, type LinearScoreOptions } from './score.ts';
 import type { RegressionFacts, UnsavedRegressionFacts } from './facts.ts';
 
 async function scoreLocal(session: Session, options: LinearScoreOptions, data: Samples) {
@@ -49,7 +49,10 @@ export async function predictRegression(
   data: Samples,
 ): Promise<NumberPredictions> {
   const { facts } = trained;
-  const { scores } = await scoreLocal(session, locateCoefficients(trained), data);
+  const coefficients = locateCoefficients(trained);
+  const scores =
+    scoreFewRows(session.host.arena, coefficients, data) ??
+    (await scoreLocal(session, coefficients, data)).scores;
   const { loss, exposure } = facts;
   if (loss === undefined)
     return { kind: 'numbers', values: scores, ...computeIntervals(facts, scores) };

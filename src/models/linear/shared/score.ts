@@ -4,6 +4,11 @@
 //   { weights: columns × f32, intercept } ─▶ scores: rows × f64      sums: Σ (y − s)², Σ y, Σ y²
 import type { Setup } from '../../../engine/program/program.ts';
 import { storageCode } from '../../../engine/dataset/rows/row-index.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { sampleRows } from '../../../engine/dataset/rows/samples.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { localSamples } from '../../core/parallel/rows.ts';
+import { countEntries } from '../../core/train/run.ts';
 import { callKernel, f64 } from '../../core/solver/buffers.ts';
 import { Solver } from '../../core/solver/solver.ts';
 
@@ -55,3 +60,24 @@ const scoreRows = solver.task('score', {}, (ctx, { scan }) => {
 export const linearScore = solver.program(['sums'], function* (ctx) {
   ctx.buffers.sums.set((yield* scoreRows(ctx)).sums);
 });
+
+/** Starting a run takes as long as scoring this many values in JavaScript. A model of several targets starts one for each. */
+const fewEntries = 2 ** 13;
+
+/** The scores of `linearScore`, bit for bit, without a run. Undefined unless the rows are few. */
+export function scoreFewRows(
+  arena: Arena,
+  { weights, intercept }: LinearScoreOptions,
+  data: Samples,
+): Float64Array | undefined {
+  const local = localSamples(data);
+  if (local.spill || local.scale !== 1 || countEntries(local) > fewEntries) return undefined;
+  const [scores, w] = [new Float64Array(local.rows), arena.f32.subarray(weights / 4)];
+  let row = 0;
+  for (const { indices, values } of sampleRows(arena, local, { first: 0, last: local.rows })) {
+    let score = intercept;
+    for (let i = 0; weights !== 0 && i < indices.length; i++) score += w[indices[i]!]! * values[i]!;
+    scores[row++] = score;
+  }
+  return scores;
+}
