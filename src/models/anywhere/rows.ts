@@ -21,7 +21,7 @@ import {
   type Schema,
 } from '../../engine/dataset/schema.ts';
 import { readCell, matchColumnNames, type Row } from './cells.ts';
-import { sortColumns, type EncodedRow } from '../core/predict/sparse-row.ts';
+import { isMostlyZero, sortColumns, type EncodedRow } from '../core/predict/sparse-row.ts';
 import { createWordEncoder } from './words.ts';
 import { subtractOffset } from '../../data/cells/numbers.ts';
 import { foldName } from '../../base/column-names.ts';
@@ -166,7 +166,7 @@ export function createRowEncoder(
   );
   const resolve = (cell: Cell, name: string) =>
     isDate(cell) ? resolveDate(cell, dateForms.get(name)) : cell;
-  const isSparse = isTransient && columns > 4 * (features.length + 16);
+  const isSparse = isTransient && isMostlyZero(features.length, columns);
   let spare: Cells | undefined;
   return (row) => {
     const names = rewritten ? matchColumnNames(row, schema) : sourceNames;

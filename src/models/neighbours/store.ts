@@ -38,10 +38,13 @@ export type ScalingOptions = {
 const listBooleanColumns = ({ schema }: Samples): readonly number[] =>
   schema?.features.flatMap(({ kind, to }) => (kind === 'truth' ? [to] : [])) ?? [];
 
+/** Columns of categories and words that standardized points may hold densely. */
+const maxDenseIndicators = 256;
+
 async function fitScaling(
   session: Session,
   data: Samples,
-  { standardize, scales: fixedScales }: Omit<ScalingOptions, 'metric'>,
+  { standardize, metric, scales: fixedScales }: StoreOptions,
 ): Promise<Scaling> {
   const { arena, threads } = session.host;
   const [centres, scales] = [0, 1].map((value) => {
@@ -59,8 +62,13 @@ async function fitScaling(
   if (standardize === 'jointly')
     deviations.fill(Math.sqrt(sumBy(measured, (j) => deviations[j]! ** 2) / measured.length));
   const factors = columnScales(data, { deviations, standardize: true });
+  // Only cosines depend on the centre. Without it, a table of many categories or words stays sparse.
+  const isCentred =
+    metric === 'cosine' ||
+    !isMostlyZeros(data) ||
+    data.columns - measured.length <= maxDenseIndicators;
   for (const column of measured) {
-    arena.f32[centres / 4 + column] = means[column]!;
+    if (isCentred) arena.f32[centres / 4 + column] = means[column]!;
     arena.f32[scales / 4 + column] = factors[column]!;
   }
   return { centres, scales };

@@ -103,4 +103,12 @@ function createDensity({ noiseVariance }, { facts: { variances }, tensors }) {
   return createDensityScorer({ variances, noiseVariance, tensors: createTensorLookup(tensors) });
 }
 
+test('KNeighborsClassifier: standardized rows of many categories are stored sparsely', async () => {
+  const options = { ...common, nNeighbors: 1, standardize: true };
+  const model = await new P.KNeighborsClassifier(options).fit(rows, y);
+  const points = findFitted(model)!.tensors.find(({ name }) => name === 'points')!;
+  assert.ok(points.values.length < 10 * rows.length, `${points.values.length} numbers`);
+  assert.equal(await model.predict(rows), y);
+});
+
 test.run();
