@@ -205,6 +205,8 @@ export const limits = {
   /** A round of the replicated tables is split into chunks within these sizes. A row is never split. */
   replicaChunkBytesMin: 32 * 1024,
   replicaChunkBytesMax: 256 * 1024,
+  /** The rows of a table that are due after a clock cost little more than an empty round, up to this size. */
+  replicaCheapBytes: 32 * 1024,
   /** Chunks of a round that are under way. Two hosts then send 8 MiB each in a round trip: 64 ms at 1 Gbit/s. */
   replicaChunksMax: 32,
   /** A host sums a chunk of at most so many others. Up to 9 hosts merge in one level, and up to 73 in two. */

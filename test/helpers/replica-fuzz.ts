@@ -1,5 +1,6 @@
 // Runs test/programs/replicated-program.ts on simulated hosts while faults happen. Reads and final tables are checked by the
 // visits that the rows themselves count, not by the engine's clocks or stamps.
+import { limits } from '../../src/base/limits.ts';
 import { sumBy, upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { compileKernels } from '../../src/engine/memory/kernels.ts';
@@ -22,6 +23,9 @@ import { checkLoss, runHosts, threadsMax, type HostEnvironment } from './fuzz-ho
 import { noData } from './hosts.ts';
 import { drawPlan, pickOne, type FuzzPlan } from './ps-plan.ts';
 import { memoryBytesFor } from './simulated-memory.ts';
+
+// Small tables stand for large ones here, so their rare rows must keep their long periods.
+Object.assign(limits, { replicaCheapBytes: 0 });
 
 export type ReplicaPlan = ReplicatedOptions &
   Pick<FuzzPlan, 'seed' | 'threads' | 'partitions' | 'pushMs' | 'sending' | 'settings' | 'faults'> &

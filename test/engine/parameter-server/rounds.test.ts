@@ -15,6 +15,7 @@ import {
 } from '../../../src/engine/parameter-server/replicas/merge-tree.ts';
 import { choosePace } from '../../../src/engine/parameter-server/replicas/pace.ts';
 import {
+  assignPeriods,
   choosePeriod,
   computeBound,
   countHistoryRows,
@@ -45,6 +46,20 @@ test('groupClasses: joins neighbours of equal periods, also across empty groups'
   assert.equal(groupClasses(groups), [
     { first: 0, last: 5, period: 2 },
     { first: 5, last: 6, period: 8 },
+  ]);
+});
+
+test('assignPeriods: a table is exchanged more often while a clock sends at most 32 KiB', () => {
+  const list = (rows: number) => {
+    const groups = [256, 4, 0].map((uses) => ({ rows, uses }));
+    return assignPeriods(groups, { passClocks: 64, maxPeriod: Infinity, recordBytes: 16 }).map(
+      ({ period }) => period,
+    );
+  };
+  assert.equal([1e6, 3000, 100].map(list), [
+    [8, 64, 64],
+    [2, 16, 64],
+    [1, 1, 64],
   ]);
 });
 

@@ -9,7 +9,7 @@ import { getThreadKernels } from '../../memory/kernels.ts';
 import type { TablePlan, TableSpec } from '../types.ts';
 import type { Pace } from './pace.ts';
 import {
-  choosePeriod,
+  assignPeriods,
   computeBound,
   countHistoryRows,
   groupClasses,
@@ -106,9 +106,8 @@ function* planTable(
       ? { order: 0, hash: 0, groups: [{ rows, uses: Infinity }] }
       : yield* sortByUse(arena, table, storeUses(arena, table, uses));
   const maxPeriod = Math.min(staleness, cap) - lag + 1;
-  const classes = groupClasses(
-    groups.map((group) => ({ ...group, period: choosePeriod(group.uses, passClocks, maxPeriod) })),
-  );
+  const recordBytes = 2 + columns + accumulators;
+  const classes = groupClasses(assignPeriods(groups, { passClocks, maxPeriod, recordBytes }));
   const audit = isAudited
     ? { stamps: arena.allocate(4 * rows), bounds: arena.allocate(4 * rows) }
     : undefined;
@@ -118,7 +117,6 @@ function* planTable(
     for (const { first, last, period } of classes)
       replica_stamp(first, last - first, computeBound(period, lag), order, audit.bounds);
   }
-  const recordBytes = 2 + columns + accumulators;
   const historyRows = countHistoryRows(classes);
   return {
     id,

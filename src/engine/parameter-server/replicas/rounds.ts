@@ -48,6 +48,32 @@ export function choosePeriod(uses: number, passClocks: number, maxPeriod = Infin
   return Math.max(1, Math.min(period, passClocks, maxPeriod));
 }
 
+type UseGroup = Readonly<Record<'rows' | 'uses', number>>;
+
+/**
+ * Adds the periods. A small table is exchanged more often, as long as that is cheap:
+ * merging averages the hosts' steps, which loses some of their progress.
+ */
+export function assignPeriods(
+  groups: readonly UseGroup[],
+  {
+    passClocks,
+    maxPeriod,
+    recordBytes,
+  }: Readonly<Record<'passClocks' | 'maxPeriod' | 'recordBytes', number>>,
+) {
+  const speedUp = (factor: number) =>
+    groups.map(({ rows, uses }) => ({
+      rows,
+      period: choosePeriod(uses * factor ** 2, passClocks, maxPeriod),
+    }));
+  const countBytes = (factor: number) =>
+    recordBytes * sumBy(speedUp(factor), ({ rows, period }) => rows / period);
+  let factor = 1;
+  while (factor < 2 * passClocks && countBytes(2 * factor) <= limits.replicaCheapBytes) factor *= 2;
+  return speedUp(factor);
+}
+
 /** Turns groups of rows, by descending use, into classes. */
 export function groupClasses(
   groups: readonly { readonly rows: number; readonly period: number }[],
