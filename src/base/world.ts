@@ -40,6 +40,8 @@ export type World = Link & {
   readonly threads: readonly number[];
   /** True if some hosts compete for the cores of one machine. */
   readonly sharesCores?: boolean;
+  /** True if the hosts differ in their processors, kernels or Node.js, so that they may round differently. */
+  readonly isMixed?: boolean | undefined;
   /** Bytes of every host, by rank: its share of its machine and its cgroups. Absent if hosts have not joined. */
   readonly memoryShares?: readonly number[];
   /** Number of partitions, if a checkpoint or the size of the data has fixed it. */

@@ -15,7 +15,7 @@ import type { Network, Packet } from '../transport/network.ts';
 import { acquirePayloadCopy, releasePayload } from '../transport/payloads.ts';
 import { openRingReader, openRingWriter } from '../memory/ring.ts';
 import type { ActorContext } from '../runtime/context.ts';
-import { findSchedulerThread, type ClusterPlan } from '../runtime/plan.ts';
+import { findSchedulerThread, runsSchedule, type ClusterPlan } from '../runtime/plan.ts';
 import type { ReportBatch } from '../runtime/scheduled/batches.ts';
 import { raiseSignal } from '../runtime/scheduled/signals.ts';
 import { createSpaces } from '../runtime/spaces.ts';
@@ -171,13 +171,12 @@ function createRouterParticipant(
       inbox: openInbox<Assignment>(worker),
       messages: openOutgoing<WorkerMessage<Uint8Array>>(worker),
     })),
-    scheduler:
-      cluster.rank === 0
-        ? {
-            inbox: openInbox<ReportBatch>(plan.scheduler, schedulerThread),
-            outgoing: openOutgoing<SchedulerMessage>(plan.scheduler, schedulerThread),
-          }
-        : undefined,
+    scheduler: runsSchedule(cluster)
+      ? {
+          inbox: openInbox<ReportBatch>(plan.scheduler, schedulerThread),
+          outgoing: openOutgoing<SchedulerMessage>(plan.scheduler, schedulerThread),
+        }
+      : undefined,
     joinReports: createReportJoiner(actor, cluster.rank),
     raiseSignal: (thread) => raiseSignal(actor, thread),
     wakeWorker: wake,

@@ -31,7 +31,7 @@ type OpenClock = {
 };
 
 /** A reason why a clock is still open. */
-type Awaited = { readonly clock: number; readonly ranks: Range; readonly what: string };
+export type Awaited = { readonly clock: number; readonly ranks: Range; readonly what: string };
 
 export class ReportCollector {
   readonly #ports: CollectorPorts;

@@ -5,7 +5,9 @@
 //             ◀─ring─ │ rank 0 │ ◀═ reports ══════════════ │ child │ ◀══
 //                     └────────┘                           └───────┘ ◀─rings─▶ its workers
 //
-// What workers share, signal or exchange in collectives takes the direct links.
+// What workers share, signal or exchange in collectives takes the direct links. If every host has a scheduler, there is no tree,
+// and so do the reports (report-exchange.ts).
+import { findIndices } from '../../base/lists.ts';
 import type {
   Assignment,
   SchedulerMessage,
@@ -27,6 +29,7 @@ import type { RouterMessage, RouterMessageBody, SharedData } from './messages.ts
 import { OrderRelay } from './order-relay.ts';
 import type { Outbox } from './outbox.ts';
 import { ReportCollector } from './report-collector.ts';
+import { ReportExchange } from './report-exchange.ts';
 import type { ReportJoiner } from './report-sums.ts';
 import { readPacket, splitIntoPackets, storePacket, type SharedMemory } from './shared-ranges.ts';
 import type { ClockStatus } from './clock-status.ts';
@@ -39,7 +42,7 @@ type RouterPorts = SharedMemory & {
     readonly inbox: Sender<Assignment>;
     readonly messages: Receiver<WorkerMessage<Uint8Array>>;
   }[];
-  /** The scheduler's rings, on rank 0. */
+  /** The rings of this host's scheduler, if it has one. */
   readonly scheduler:
     | { readonly inbox: Sender<ReportBatch>; readonly outgoing: Receiver<SchedulerMessage> }
     | undefined;
@@ -62,6 +65,8 @@ type Path = {
   send(message: SharedData, payload: Uint8Array): void;
 };
 
+const heldKinds: ReadonlySet<string> = new Set(['piece', 'shared', 'signal', 'reports']);
+
 const emptyPayload = new Uint8Array(0);
 
 export class ScheduleRouter {
@@ -72,6 +77,8 @@ export class ScheduleRouter {
   readonly #exchange: CollectiveExchange;
   readonly #relay: OrderRelay;
   readonly #collector: ReportCollector;
+  /** Takes the collector's place if every host has a scheduler. */
+  readonly #peers: ReportExchange | undefined;
   readonly #forwarders: readonly Forwarder[];
   /** Reports that wait for the link to the parent, or for space in the scheduler's ring. */
   readonly #reports: ReportBatch[] = [];
@@ -90,18 +97,24 @@ export class ScheduleRouter {
       canSend: (to: number) => ports.outbox.canSend(to),
       send: this.#send.bind(this),
     };
-    const node = findTreeNode(cluster);
+    const node = cluster.replicatesSchedule
+      ? { parent: undefined, children: [] }
+      : findTreeNode(cluster);
     this.#parent = node.parent;
     this.#exchange = new CollectiveExchange({ ...links, memory, wake: () => ports.wakeWorker(0) });
     this.#relay = new OrderRelay(node, links);
     this.#collector = new ReportCollector(node, {
       cluster,
       flush: (to, clock) => this.#send(to, { kind: 'flush', clock }),
-      complete: (batches) => {
-        this.#reports.push(...ports.joinReports(batches));
-        this.#deliverReports();
-      },
+      complete: (batches) => this.#queueReports(ports.joinReports(batches)),
     });
+    const peerPorts = {
+      cluster,
+      send: links.send,
+      deliver: this.#queueReports.bind(this),
+      replay: this.packet.bind(this),
+    };
+    this.#peers = cluster.replicatesSchedule ? new ReportExchange(peerPorts) : undefined;
     this.#assigned = workers.map(() => []);
     const workerForwarders = workers.map((ring, worker) =>
       this.#forwardWorkerMessages(ring.messages, cluster.firstWorker + worker),
@@ -137,7 +150,7 @@ export class ScheduleRouter {
     if (waitsFor !== undefined) return `rank ${waitsFor} in a collective at clock ${this.#clock}`;
     const child = this.#relay.waitsFor;
     if (child !== undefined) return `rank ${child} to take the schedule at clock ${this.#clock}`;
-    const [oldest] = this.#collector.listAwaited();
+    const [oldest] = (this.#peers ?? this.#collector).listAwaited();
     return oldest
       ? `${oldest.what} at clock ${oldest.clock}`
       : `the schedule of clock ${this.#clock} from rank 0`;
@@ -146,9 +159,10 @@ export class ScheduleRouter {
   /** Rank 0 knows the slowest clock of each subtree. Any other host knows only its own, and those that it waits for. */
   get clockStatus(): ClockStatus {
     const { rank, hosts } = this.#ports.cluster;
-    const clocks = hosts.map((_, host) => (rank === 0 || host === rank ? this.#clock : 0));
-    let awaited = rank === 0 ? undefined : 0;
-    for (const { clock, ranks } of [...this.#collector.listAwaited()].reverse()) {
+    const isRoot = this.#parent === undefined;
+    const clocks = hosts.map((_, host) => (isRoot || host === rank ? this.#clock : 0));
+    let awaited = isRoot ? undefined : 0;
+    for (const { clock, ranks } of [...(this.#peers ?? this.#collector).listAwaited()].reverse()) {
       clocks.fill(clock, ranks.first, ranks.last);
       if (ranks.first !== rank) awaited = ranks.first;
     }
@@ -173,6 +187,8 @@ export class ScheduleRouter {
   /** Handles a packet of this run from another host. Only packets that may end a wait are followed by `pump`. */
   packet(from: number, { header, payload }: Packet): void {
     const message = header as RouterMessage;
+    if (this.#peers && heldKinds.has(message.kind) && this.#peers.hold(from, { header, payload }))
+      return;
     switch (message.kind) {
       case 'piece':
       case 'shared':
@@ -197,7 +213,7 @@ export class ScheduleRouter {
       case 'order':
         return this.#assign(unpackValue(message, payload));
       case 'reports':
-        return this.#collector.addRemote(from, unpackValue(message, payload));
+        return (this.#peers ?? this.#collector).addRemote(from, unpackValue(message, payload));
       case 'end':
         this.#end(message.totalClocks);
         break;
@@ -223,7 +239,8 @@ export class ScheduleRouter {
   }
 
   *#forwardWorkerMessages(ring: Receiver<WorkerMessage<Uint8Array>>, worker: number): Forwarder {
-    const { hosts, firstWorker } = this.#ports.cluster;
+    const { rank, hosts, firstWorker } = this.#ports.cluster;
+    const others = findIndices(hosts, (_, host) => host !== rank);
     const receivers = new Set<number>();
     for (;;) {
       const message = ring.take();
@@ -232,13 +249,16 @@ export class ScheduleRouter {
       else if (message.kind === 'signal') {
         const to = hosts.findIndex(({ last }) => message.worker < last);
         this.#send(to, message);
-      } else if (message.kind === 'report') {
+      } else if (this.#peers && message.kind === 'report') this.#peers.addLocal(worker, message);
+      else if (message.kind === 'report' || message.kind === 'finished') {
         if (worker === firstWorker) this.#exchange.finishClock(message.clock);
-        this.#collector.addLocal(worker, message, receivers);
+        if (message.kind === 'report') this.#collector.addLocal(worker, message, receivers);
+        else this.#peers!.finishLocal();
         if (receivers.size > 0) receivers.clear();
       } else {
         receivers.add(message.to);
-        yield* this.#share(message, this.#createDirectPath(message.to));
+        for (const to of message.to === allHosts ? others : [message.to])
+          yield* this.#share(message, this.#createDirectPath(to));
       }
     }
   }
@@ -291,10 +311,11 @@ export class ScheduleRouter {
   #assign(order: OrderBatch): void {
     const { clock, active } = order;
     this.#clock = clock;
-    this.#collector.expect(order);
+    (this.#peers ?? this.#collector).expect(order);
     this.#relay.add(order, emptyPayload);
+    const firstWorker = this.#peers && active !== undefined ? 0 : this.#ports.cluster.firstWorker;
     for (let worker = 0; worker < this.#assigned.length; worker++) {
-      const first = this.#ports.cluster.firstWorker + worker;
+      const first = firstWorker + worker;
       const work = sliceOrder(order, { first, last: first + 1 })?.values;
       if (work === undefined) continue;
       this.#ports.expectReport();
@@ -323,6 +344,11 @@ export class ScheduleRouter {
     this.#ended = true;
     this.#relay.add({ kind: 'end', totalClocks }, emptyPayload);
     this.#ports.workers.forEach((_, worker) => this.#enqueueAssignment(worker, { kind: 'end' }));
+  }
+
+  #queueReports(batches: readonly ReportBatch[]): void {
+    this.#reports.push(...batches);
+    this.#deliverReports();
   }
 
   #deliverReports(): void {

@@ -21,6 +21,25 @@ export const withLink = (link: Link = {}): object => ({ [linkKey]: link });
 /** The link between the hosts of the run. It may decide how something is computed, never what. */
 export const getLink = (ctx: object): Link => (Reflect.get(ctx, linkKey) ?? {}) as Link;
 
+const replicableKey = Symbol.for('perpetuum.replicable');
+
+/**
+ * Declares that every host can run a copy of the schedule (runtime/scheduled/replicated.ts). The program has no tables and no pipeline,
+ * and its schedule reads only what all hosts have: the options, the replies, and the bytes that pushes have shared or all-reduced.
+ * A clock with work for fewer than all workers computes only on such bytes, and every host repeats it on its own first workers.
+ */
+export const withReplicableSchedule = (isReplicable: (setup: never) => boolean): object => ({
+  [replicableKey]: isReplicable,
+});
+
+export const hasReplicableSchedule = (program: object, setup: object): boolean =>
+  (Reflect.get(program, replicableKey) as ((setup: object) => boolean) | undefined)?.(setup) ===
+  true;
+
+/** True if every host runs a copy of this run's schedule. */
+export const isScheduleReplicated = (ctx: object): boolean =>
+  Reflect.get(getLink(ctx), 'replicatesSchedule') === true;
+
 const skipClockKey = Symbol.for('perpetuum.skipClock');
 
 export const withSkipClock = (skip: () => void): object => ({ [skipClockKey]: skip });

@@ -58,6 +58,8 @@ export type ActorContext = {
 /** Context of an actor's loop that calls functions of the program. */
 export type ProgramActorContext = ActorContext & {
   readonly program: AnyProgram;
+  /** In a replicated schedule: the most bytes that a pause may collect, while all copies know that one is asked for. */
+  readonly readPauseBytes?: () => number | undefined;
   /** Message queues to and from the scheduler, by worker. Only for workers that share the scheduler's thread. */
   readonly localChannels?: readonly LocalChannel[];
 };

@@ -80,8 +80,12 @@ export type ExchangeRequest = {
   readonly replyAt: number;
 };
 
-/** Messages of a worker to its mailbox. Its report is the last of a clock. */
+/** In a replicated schedule, the report may precede a push's last collectives. This message then ends the clock. */
+export type Finished = { readonly kind: 'finished'; readonly clock: number };
+
+/** Messages of a worker to its mailbox. Its report is the last of a clock, unless `Finished` is. */
 export type WorkerMessage<Partial = unknown> =
+  | Finished
   | ExchangeRequest
   | SharedBytes
   | PieceTransfer

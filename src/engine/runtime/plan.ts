@@ -44,6 +44,8 @@ export type RunPlan = ScratchPlan & {
   readonly audit: boolean;
   /** The state of an earlier run that this one resumes. */
   readonly resume?: Snapshot | undefined;
+  /** True if the job resumes from a checkpoint, whose contents only rank 0 may have. */
+  readonly hasSavedStates?: boolean;
   /** Minimum time between two checkpoints; if absent, none are saved. */
   readonly keepEveryMs?: number | undefined;
   /** Time since the job's last checkpoint, so that the interval also holds over a series of short runs. */
@@ -158,6 +160,8 @@ export type ClusterPlan = Link & {
   readonly remoteRows: readonly RemoteRowsPlan[];
   /** Present if the run has replicated tables. */
   readonly replication?: ReplicationPlan;
+  /** True if every host runs the schedule, and gets no orders: see scheduled/replicated.ts. */
+  readonly replicatesSchedule?: boolean;
 };
 
 /** Each host's range of global worker numbers. */
@@ -195,12 +199,20 @@ export function findOwnedRows(cluster: ClusterPlan | undefined, rows: number): R
   return splitRange(rows, cluster?.size ?? 1, cluster?.rank ?? 0);
 }
 
+/** True if this host runs the schedule of a scheduled run. */
+export const runsSchedule = (cluster: ClusterPlan | undefined): boolean =>
+  (cluster?.rank ?? 0) === 0 || cluster?.replicatesSchedule === true;
+
+/** True for a copy of rank 0's scheduler. It neither reports nor saves. */
+export const isFollower = ({ cluster }: RunPlan): boolean =>
+  cluster?.replicatesSchedule === true && cluster.rank > 0;
+
 /**
  * True if the scheduler shares the first worker's thread. Without a pipeline, the two never compute at the same time.
  * A user's program gets a separate scheduler thread, since the program may print, and keep state in its module.
  */
 export const hasInlineScheduler = ({ scheduled, pipeline, program, cluster }: RunPlan): boolean =>
-  scheduled && pipeline === 0 && 'builtIn' in program && (cluster?.rank ?? 0) === 0;
+  scheduled && pipeline === 0 && 'builtIn' in program && runsSchedule(cluster);
 
 /** The thread that runs the scheduler. */
 export const findSchedulerThread = (plan: RunPlan): number =>
@@ -253,6 +265,8 @@ export type ClusterInfo = Pick<
 > & {
   /** Worker threads by rank. */
   readonly threads: readonly number[];
+  /** See `World.isMixed`. */
+  readonly isMixed?: boolean | undefined;
 };
 
 /** Arena for memory that a program's kernels write: with guards in a checked run. */

@@ -8,6 +8,7 @@ import { allocateCleared, type Arena } from '../memory/arena.ts';
 import { planPieces } from '../memory/pieces.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import { planBoard } from './scheduled/board.ts';
+import { shouldReplicateSchedule } from '#node/engine/runtime/scheduled/replicated';
 import { planScratch } from './scratch.ts';
 import { allocateLogs } from '../parameter-server/delta-log.ts';
 import { fillTable } from '../parameter-server/initial.ts';
@@ -35,6 +36,7 @@ import {
 import {
   findWorkerPartitions,
   listHostWorkers,
+  runsSchedule,
   selectArena,
   type ClusterInfo,
   type ProgramSource,
@@ -201,7 +203,7 @@ function findLoggedRange(plan: RunPlan): Range {
       last: findWorkerPartitions(plan, workers - 1).last,
     };
   }
-  if (cluster?.rank === 0) return { first: 0, last: cluster.workers };
+  if (cluster && runsSchedule(cluster)) return { first: 0, last: cluster.workers };
   return listHostWorkers(plan)[cluster?.rank ?? 0] ?? { first: 0, last: workers };
 }
 
@@ -267,6 +269,7 @@ function allocatePlan(
     workers: total,
     hosts,
     clocks,
+    replicatesSchedule: shouldReplicateSchedule({ program, request, setup }, topology),
     remoteRows: isScheduled ? [] : tables.map((table) => planRemoteRows(arena, table, lockStep)),
   };
   const created = arena.allocate(createdBytes);

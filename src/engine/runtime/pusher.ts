@@ -41,6 +41,7 @@ export type Pusher = {
   /** In an audited run, counts this worker's finished clock in the ledger table, via the delta log of its last push. */
   updateLedger(): void;
   readonly runCollectives: CollectiveQueue['run'];
+  readonly isLastStage: CollectiveQueue['isLastStage'];
   readonly waitForSignal: SignalQueue['wait'];
   /** Bytes that the last push of a scheduled program shared with other hosts, and the deltas of that push. */
   takeShared(): readonly (SharedBytes | PieceTransfer)[];
@@ -83,7 +84,11 @@ function createCommunication(
     sendEarly?.(signal ? [...sharing.take(), signal] : sharing.take());
   const signals = createSignalQueue(actor, bounds, flush);
   const calls = { ...collectives.calls, ...signals.calls };
-  const waits = { runCollectives: collectives.run, waitForSignal: signals.wait };
+  const waits = {
+    runCollectives: collectives.run,
+    isLastStage: collectives.isLastStage,
+    waitForSignal: signals.wait,
+  };
   return { sharing, calls, waits, flush: () => flush() };
 }
 

@@ -1,5 +1,5 @@
 // The scheduler's loop: schedule → send → collect → fold → pull, one clock after the other. On several hosts it
-// runs on rank 0 alone, and reaches all workers through the mailbox.
+// runs on rank 0, and reaches all workers through the mailbox; or each host has a copy (scheduled/replicated.ts).
 //
 //   pipeline 0    schedule 0 · pull 0 · schedule 1 · pull 1 …
 //   pipeline 2    schedule 0 · schedule 1 · schedule 2 · pull 0 · schedule 3 · pull 1 …
@@ -17,7 +17,9 @@ import {
   createClusterWorkerChannels,
   createLocalWorkerChannels,
   type PushResult,
+  type WorkerChannels,
 } from './scheduled/mailboxes.ts';
+import { replicateScheduler } from '#node/engine/runtime/scheduled/replicated';
 
 export type SchedulerSummary = {
   readonly clocks: number;
@@ -80,6 +82,14 @@ function createIdleAccount({ arena, plan, nowMs }: ProgramActorContext) {
 
 /** The scheduler's loop, as a generator (loop.ts). */
 export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerSummary> {
+  const { cluster } = actor.plan;
+  if (!cluster) return createLoop(actor, createLocalWorkerChannels(actor));
+  if (!cluster.replicatesSchedule) return createLoop(actor, createClusterWorkerChannels(actor));
+  const { context, replica } = replicateScheduler(actor);
+  return createLoop(context, createClusterWorkerChannels(actor, replica));
+}
+
+function createLoop(actor: ProgramActorContext, workers: WorkerChannels): Loop<SchedulerSummary> {
   const { control, thread, plan } = actor;
   /** The clock that is being scheduled or pulled. */
   let clock = 0;
@@ -97,7 +107,6 @@ export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerS
       pulled = clock = Math.max(clock, later);
     },
   });
-  const workers = (plan.cluster ? createClusterWorkerChannels : createLocalWorkerChannels)(actor);
   const account = createIdleAccount(actor);
   const { isPaused } = openPausing(actor.arena, plan.workers);
   /** Schedules and sends the next clock's work. Returns false if there is none. */

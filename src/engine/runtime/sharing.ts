@@ -15,6 +15,10 @@ const partsMax = Math.floor(limits.messageBytesMax / 32);
 /** Value of `to` that sends to all other hosts. No host has this rank. */
 export const allHosts = limits.hostsMax;
 
+/** Value of `to` that sends to every host with a scheduler. */
+export const findSchedulerHosts = ({ cluster }: RunPlan): number =>
+  cluster?.replicatesSchedule ? allHosts : 0;
+
 type PushLog = { readonly worker: number; readonly clock: number; readonly used: number };
 
 export type SharingBuffer = Sharing & {
@@ -116,7 +120,7 @@ export function createSharing(
   const add = (to: number, part: SpaceRange) => queues.add(to, { ...part, at: spaces.at(part) });
   const sendLocally = copyWithin(arena, spaces);
   const transfers: PieceTransfer[] = [];
-  const defaultTarget = role === 'worker' ? 0 : allHosts;
+  const defaultTarget = role === 'worker' ? findSchedulerHosts(plan) : allHosts;
   return {
     share(name, offset, bytes, to) {
       add(to === undefined ? defaultTarget : findRank(to), {

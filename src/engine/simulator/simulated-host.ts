@@ -15,8 +15,13 @@ import type { ProgramActorContext } from '../runtime/context.ts';
 import type { WorkerSummary } from '../runtime/data-parallel.ts';
 import type { Loop } from '../runtime/loop.ts';
 import { planRun } from '../runtime/planner.ts';
-import type { ClusterInfo, ClusterPlan, RunPlan, RunRequest } from '../runtime/plan.ts';
-import type { AnyProgram } from '../program/program.ts';
+import {
+  runsSchedule,
+  type ClusterInfo,
+  type ClusterPlan,
+  type RunPlan,
+  type RunRequest,
+} from '../runtime/plan.ts';
 import { runActorStep } from '../runtime/program-fault.ts';
 import { createSchedulerLoop, type SchedulerSummary } from '../runtime/scheduler-loop.ts';
 import { createWorkerLoop } from '../runtime/worker-loop.ts';
@@ -62,11 +67,6 @@ const idleMs = 2;
 
 export function createHostArena(memory: WebAssembly.Memory, threads: number): Arena {
   return openArena(memory, planLayout(threads + 2, memory.buffer.byteLength), true);
-}
-
-/** In a run of several hosts, rank 0 schedules. */
-function schedulesHere({ schedule }: AnyProgram, rank: number): boolean {
-  return schedule !== undefined && rank === 0;
 }
 
 export class SimulatedHost implements NetworkListener {
@@ -125,7 +125,7 @@ export class SimulatedHost implements NetworkListener {
       );
     const workers = Array.from({ length: threads }, (_, thread) => createWorker(thread));
     this.#workers = workers.map(actor);
-    const schedules = schedulesHere(program, topology.rank);
+    const schedules = this.plan.scheduled && runsSchedule(this.plan.cluster);
     this.#scheduler = schedules ? actor(createSchedulerLoop(createContext(threads))) : undefined;
     this.#actors = [...this.#workers, ...(this.#scheduler ? [this.#scheduler] : [])];
   }

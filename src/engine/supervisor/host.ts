@@ -278,7 +278,7 @@ export class Host {
    */
   async join(mesh: JoinOptions, sending: SendOptions, callbacks: JoinCallbacks): Promise<World> {
     this.#membership = new Membership(this.#spawn('mailbox', this.threads + 1), sending);
-    this.#world = await this.#membership.join(mesh, callbacks);
+    this.#world = await this.#membership.join(mesh, callbacks, this.variant);
     this.meters?.met();
     return this.#world;
   }

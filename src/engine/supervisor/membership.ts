@@ -37,7 +37,7 @@ export class Membership {
   }
 
   /** @throws ERR_PEER_LOST naming the ranks that did not join; ERR_CONFIG when this host is refused */
-  async join(mesh: JoinOptions, callbacks: JoinCallbacks): Promise<World> {
+  async join(mesh: JoinOptions, callbacks: JoinCallbacks, variant: string): Promise<World> {
     const { threads } = await this.#call((actor) => actor.join(mesh, proxy(callbacks)));
     const world: World = {
       rank: mesh.rank,
@@ -61,8 +61,14 @@ export class Membership {
     // A host that is still connecting would answer probes late.
     await callbacks.met?.(world);
     const roundTripMs = mesh.rank > 0 ? await this.#call((actor) => actor.measureLink()) : 0;
+    const platform = `${process.arch} ${process.versions.v8} ${variant}`;
     const placements = await collective(world, 'cores', (comm) =>
-      comm.allGather({ ...detectPlacement(mesh.threads), pools: detectMemoryPools(), roundTripMs }),
+      comm.allGather({
+        ...detectPlacement(mesh.threads),
+        pools: detectMemoryPools(),
+        roundTripMs,
+        platform,
+      }),
     );
     const isCrowded = sharesCores(placements);
     const measured = placements.slice(Number(mesh.size > 1)).map((host) => host.roundTripMs);
@@ -71,6 +77,7 @@ export class Membership {
       // Hosts that compete for cores mostly measure their wait for one.
       roundTripMs: isCrowded ? Math.min(...measured) : Math.max(...measured),
       sharesCores: isCrowded,
+      isMixed: placements.some((host) => host.platform !== platform),
       memoryShares: divideMemory(placements),
     };
   }
@@ -87,7 +94,7 @@ export class Membership {
   }
 
   /** Numbers the next run of all hosts, and returns this host's topology. */
-  nextRun({ rank, size, threads, roundTripMs, joinedRanks }: World): ClusterInfo {
+  nextRun({ rank, size, threads, roundTripMs, joinedRanks, isMixed }: World): ClusterInfo {
     this.#run += 1;
     return {
       rank,
@@ -95,6 +102,7 @@ export class Membership {
       threads,
       roundTripMs,
       joinedRanks,
+      isMixed,
       run: this.#run,
       sending: this.#sending,
     };

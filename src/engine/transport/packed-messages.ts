@@ -26,13 +26,13 @@ const layouts: readonly Layout[] = [
   { kind: 'report', numbers: ['clock'], lists: [], float: 'pushMs', bytes: 'partial' },
   {
     kind: 'order',
-    numbers: ['run', 'clock', 'active', 'first', 'prefix'],
+    numbers: ['run', 'clock', 'active', 'first', 'prefix', 'digest', 'requests'],
     lists: ['sizes'],
     bytes: 'values',
   },
   {
     kind: 'reports',
-    numbers: ['run', 'clock', 'first'],
+    numbers: ['run', 'clock', 'first', 'digest', 'requests'],
     lists: ['sizes', 'pushUs', 'fences'],
     bytes: 'values',
   },

@@ -16,6 +16,7 @@ const summing = new Solver({
   buffers: ({ cells }) => ({ sums: f64(cells), negativeColumn: f64(1) }),
   hasPlainTasks: () => true,
   indexesOnScan: true,
+  hasReplicableDriver: () => true,
 });
 
 const sumRows = summing.task('sum', { sums: 'sums', sparse: true }, (ctx, { scan, term }) => {

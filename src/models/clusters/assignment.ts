@@ -146,6 +146,7 @@ export const solver = new Solver({
   // The dense kernel reads its rows three times, so they should stay in the cache.
   chunkRows: ({ isDense, columns }) =>
     isDense ? Math.min(4096, 32 * Math.ceil(2 ** 11 / columns)) : 512,
+  hasReplicableDriver: () => true,
 });
 export type Driver = typeof solver.Driver;
 

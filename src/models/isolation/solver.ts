@@ -78,4 +78,5 @@ export const solver = new Solver({
   },
   workBytes: ({ data, samples, d }) =>
     Math.max(unpackBytes(data, 0), isolationWorkBytes(samples, d)),
+  hasReplicableDriver: () => true,
 });

@@ -47,6 +47,7 @@ const solver = new Solver({
   }),
   chunkRows: () => MIXTURE_ROWS,
   hasPlainTasks: () => true,
+  hasReplicableDriver: () => true,
 });
 type Driver = typeof solver.Driver;
 

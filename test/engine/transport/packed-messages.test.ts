@@ -46,7 +46,8 @@ for (const message of [segment, exchange, shared, sums]) {
 
 const work = { kind: 'work', clock: 300, active: 0, work: Uint8Array.of(1, 2) };
 const report = { kind: 'report', clock: 0, pushMs: 0.1, partial: new Uint8Array(0) };
-const batch = { run: 1, clock: 3, first: 5, sizes: [1], values: Uint8Array.of(7) };
+const replicated = { digest: 8, requests: 0 };
+const batch = { run: 1, clock: 3, first: 5, sizes: [1], values: Uint8Array.of(7), ...replicated };
 const order: Required<RouterMessage> = { ...batch, kind: 'order', active: 6, prefix: 0 };
 const reports: Required<RouterMessage> = { ...batch, kind: 'reports', pushUs: [9], fences: [2, 4] };
 const { active: _, ...workForAll } = work;
@@ -54,7 +55,7 @@ const { active: _, ...workForAll } = work;
 test('packed messages: work and reports keep their bytes, their time and absent fields', () => {
   for (const message of [work, workForAll, report, order, reports]) {
     const bytes = encodeHeader(message);
-    assert.ok(bytes.length <= 13, `${bytes.length} bytes`);
+    assert.ok(bytes.length <= 15, `${bytes.length} bytes`);
     const decoded = decodeHeader(bytes);
     bytes.fill(0);
     assert.equal(decoded, { value: message });

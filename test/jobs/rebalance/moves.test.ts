@@ -53,12 +53,19 @@ const withHosts = <T>(body: (hosts: readonly Host[]) => Promise<T>, threads = [1
 
 type OnMove = (host: Host) => void;
 
-async function trainOn(hosts: readonly Host[], line: string, policy = moveTwice, onMove?: OnMove) {
+async function trainOn(
+  hosts: readonly Host[],
+  line: string,
+  policy = moveTwice,
+  onMove?: OnMove,
+  onProgress?: (iteration: number) => unknown,
+) {
   const events: JobEvent[] = [];
   const jobs = hosts.map(async (host) => {
     const hooks: JobHooks = {
       onEvent(event) {
         events.push(event);
+        if (event.kind === 'progress') onProgress?.(event.values['iteration'] ?? 0);
         if (event.kind !== 'rebalance') return;
         if (event.shares.length === 2) link.delayMs = 0;
         onMove?.(host);
@@ -157,6 +164,45 @@ for (const line of some(portable, 1)) {
     assert.equal([moved.modelHash, moved.nIter, moved.hosts], [still.modelHash, still.nIter, 4]);
   });
 }
+
+/** Hosts that meet on a slow link each run a copy of the schedule. No other test has these threads. */
+function trainReplicated(line: string) {
+  link.delayMs = 2;
+  return withHosts((hosts) => trainOn(hosts, line), [2, 1]);
+}
+
+for (const line of some([lines[5]!, lines[0]!, lines[1]!, lines[3]!, lines[10]!], 1)) {
+  test(`copies of a schedule save and pause together: ${line.replace(/\/\S*\//g, '')}`, async () => {
+    const still = await train(`${line} ${exact} --no-rebalance`);
+    const checkpoint = `--checkpoint ${classes}.copies --checkpoint-interval 0.01s`;
+    const moved = await trainReplicated(`${line} ${exact} --rebalance ${checkpoint}`);
+    assert.ok(moved.moves.length > 0);
+    assert.equal([moved.modelHash, moved.nIter], [still.modelHash, still.nIter]);
+  });
+}
+
+test('copies of a schedule end together, with a checkpoint, when any host is asked to', async () => {
+  const line = `boosting ${classes} --n-estimators 40 --no-early-stopping --max-depth 2 ${exact} --no-rebalance`;
+  const saving = `${line} --checkpoint ${classes}.ended --checkpoint-interval 1h`;
+  const whole = await train(line);
+  link.delayMs = 2;
+  const stopped = await withNewCluster(
+    [1, 1],
+    (hosts) => {
+      const onProgress = (iteration: number) => iteration === 2 && hosts[1]!.endEarly('SIGTERM');
+      return trainOn(hosts, saving, moveTwice, undefined, onProgress);
+    },
+    openProxy,
+    { isPatient: true },
+  );
+  assert.ok(stopped.stoppedEarly === 'SIGTERM' && stopped.nIter < 40, `${stopped.nIter}`);
+  const listRounds = ({ events }: typeof whole) =>
+    events.flatMap((event) => (event.kind === 'progress' ? (event.values['iteration'] ?? []) : []));
+  assert.is(new Set(listRounds(stopped)).size, listRounds(stopped).length, 'only rank 0 reports');
+  const resumed = await trainReplicated(saving);
+  assert.ok(listRounds(resumed)[0]! > 2);
+  assert.is(resumed.modelHash, whole.modelHash);
+});
 
 test('probes show how long a host takes to answer', async () => {
   link.delayMs = 10;

@@ -13,7 +13,7 @@ import { growthJobs, measureGrowthJob } from '../../helpers/growth-jobs.ts';
 import { measureTableExchange } from '../../helpers/growth-tables.ts';
 import { measureHostTraffic, type HostCounts } from '../../helpers/host-traffic.ts';
 import { writeRatings } from '../../helpers/large-rows.ts';
-import { all, longTest } from '../../helpers/long.ts';
+import { all, longTest, some } from '../../helpers/long.ts';
 import { models } from '../../helpers/registry.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
 import { findExcessTrips } from '../../helpers/trip-bounds.ts';
@@ -60,6 +60,46 @@ for (const job of Object.keys(growthJobs)) {
       assert.ok(counts.tripsPerClock > 0, 'the hosts train together');
       assert.equal(findExcessTrips(job, counts), []);
     }
+  });
+}
+
+/** Options that take a schedule along other paths. */
+const variants = [
+  'logistic --l1-ratio 1 --standardize',
+  'boosting --early-stopping --eval-metric accuracy --subsample 0.7',
+  'logistic --lambda 1e-6 --max-iter 9 --class-weight balanced',
+  'logistic-sparse --l1-ratio 1',
+  'mlr --no-fit-intercept',
+  'svm --loss hinge',
+  'svm --loss squared_hinge',
+  'svr --loss epsilon_insensitive',
+  'lasso --alpha 0.001',
+  'elastic-net --loss huber',
+  'boosting --max-depth 8 --colsample-bytree 0.5 --min-samples-leaf 3',
+  'loader-categories --n-estimators 3',
+  'random-forest --n-estimators 8',
+  'kmeans --n-clusters 5 --init k-means++ --n-init 2',
+  'kmeans --n-clusters 5 --init random --batch-size 16',
+  'gaussian-mixture --covariance-type diag --n-init 2',
+  'nmf --beta-loss kullback-leibler --n-components 3',
+  'nmf --init random --n-components 3',
+  'sparse-coding --n-components 3 --batch-size 30',
+  'pca --whiten',
+  'truncated-svd',
+  'dml --n-components 2 --pairs 200',
+  'naive-bayes',
+  'isolation-forest',
+  'kmeans --n-clusters 5',
+];
+
+for (const line of some(variants, 3)) {
+  test(`growth: with a scheduler on every host, all have the model of a single one: ${line}`, async () => {
+    const [job = '', ...words] = line.split(' ');
+    const setup = { hosts: 3, workers: 2, rows: 64, options: words.join(' ') };
+    const { results, counts } = await measureGrowthJob(job, { ...setup, delay });
+    const single = await measureGrowthJob(job, setup);
+    assert.is(results[0]!.modelHash, single.results[0]!.modelHash);
+    assert.equal(counts.copyHashes, single.counts.copyHashes);
   });
 }
 

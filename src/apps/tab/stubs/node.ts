@@ -73,6 +73,8 @@ export const { exchangePairwise } =
   stubModule<typeof import('../../../engine/collectives/relay.ts')>();
 export const { packOrders, unpackReports } =
   stubModule<typeof import('../../../engine/runtime/scheduled/batches.ts')>();
+export const { replicateScheduler, shouldReplicateSchedule } =
+  stubModule<typeof import('../../../engine/runtime/scheduled/replicated.ts')>();
 export const { encodeReport, openReport } =
   stubModule<typeof import('../../../engine/runtime/scheduled/attachments.ts')>();
 export const { gatherSamples } =

@@ -7,6 +7,7 @@
 import { openPausing } from '../pausing.ts';
 import type { Snapshot } from '../../program/passes.ts';
 import type { ProgramActorContext } from '../context.ts';
+import { isFollower } from '../plan.ts';
 import { partitionStateBuffer, stateBytes } from '../partition-state.ts';
 import {
   checkParts,
@@ -61,16 +62,21 @@ function restoreParts(
 }
 
 /** Decides once in each pass whether a scheduled run pauses after it. */
-function createPauseGate({ arena, plan, control }: ProgramActorContext) {
+function createPauseGate(actor: ProgramActorContext) {
+  const { arena, plan, control } = actor;
   const pausing = openPausing(arena, plan.workers);
+  const { readPauseBytes = () => (pausing.isAsked() ? plan.pauseBytesMax : undefined) } = actor;
   let mayPause = plan.scheduled && plan.pauseBytesMax !== undefined && !plan.ownState;
   let due: boolean | undefined;
+  let bytesMax: number | undefined;
+  const decide = () =>
+    mayPause && control.endAsked() === 0 && (bytesMax = readPauseBytes()) !== undefined;
   return {
-    isDue: () => (due ??= mayPause && control.endAsked() === 0 && pausing.isAsked()),
+    isDue: () => (due ??= decide()),
     isPaused: () => mayPause && pausing.isPaused(),
     /** Rules out pauses if rank 0 cannot collect a sharded state of this size. */
     checkSize(bytes: number): void {
-      if (bytes > (plan.pauseBytesMax ?? 0)) mayPause = due = false;
+      if ((due ??= decide()) && bytes > bytesMax!) mayPause = due = false;
     },
     endPass(hasState: boolean): void {
       if (hasState && due === true) pausing.markPaused();
@@ -166,7 +172,7 @@ export function createCheckpointer(actor: ProgramActorContext) {
       if (shouldSave) isLast = control.endAsked() !== 0;
       const description = shouldSave ? describe() : undefined;
       pause.endPass(description !== undefined);
-      if (keep === undefined || description === undefined) return;
+      if (keep === undefined || description === undefined || isFollower(plan)) return;
       control.stateTaken();
       const snapshot = takeSnapshot(description);
       keep(isEnabled && control.beginHold() ? { ...snapshot, isHeld: true } : snapshot);

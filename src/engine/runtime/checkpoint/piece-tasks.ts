@@ -9,7 +9,7 @@ import type { Snapshot } from '../../program/passes.ts';
 import type { ShardedState } from '../../program/pass-state.ts';
 import type { PushContext } from '../../program/program.ts';
 import type { ProgramActorContext } from '../context.ts';
-import { listHostWorkers } from '../plan.ts';
+import { isFollower, listHostWorkers } from '../plan.ts';
 import type { SharingBuffer } from '../sharing.ts';
 import { openShardedState } from '../spaces.ts';
 import { snapshotMismatchError } from './regions.ts';
@@ -104,7 +104,7 @@ export function createPieceTasks(actor: ProgramActorContext, sharing: Pick<Shari
         return createTasks('save', pieces);
       }
       if (hosts.length === 1) return [];
-      copies = pieces.slice(1).flat();
+      copies = isFollower(plan) ? [] : pieces.slice(1).flat();
       for (const { name, piece, bytes, room: capacity } of copies)
         findPieces(name).make(piece, bytes, capacity);
       return createTasks('copy', [[], ...pieces.slice(1)]);

@@ -11,6 +11,7 @@ import {
   type PieceTransfer,
   type SharedBytes,
 } from '../messages.ts';
+import { findSchedulerHosts } from '../sharing.ts';
 import type { Spaces } from '../spaces.ts';
 
 type Transfer = SharedBytes | PieceTransfer;
@@ -36,7 +37,7 @@ function canAttach({ plan }: ActorContext, { ranges }: SharedBytes): boolean {
 
 /** Returns the encoded report, and the transfers that must precede it. */
 export function encodeReport(actor: ActorContext, partial: unknown, shared: readonly Transfer[]) {
-  const last = shared.findLast(({ to }) => to === 0);
+  const last = shared.findLast(({ to }) => to === findSchedulerHosts(actor.plan));
   const attached = last?.kind === 'shared' && canAttach(actor, last) ? last : undefined;
   const ranges = attached?.ranges ?? [];
   const [parts, trailer]: [Uint8Array[], Uint8Array] = [[], new Uint8Array(3 * ranges.length + 1)];

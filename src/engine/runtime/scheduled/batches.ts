@@ -11,6 +11,9 @@ type Batch = {
   /** The bytes of each worker in `values`. */
   readonly sizes: readonly number[];
   readonly values: Uint8Array;
+  /** Of a replicated schedule (replicated.ts). A host's reports repeat those of its order. */
+  readonly digest?: number | undefined;
+  readonly requests?: number | undefined;
 };
 
 export type OrderBatch = Batch & {

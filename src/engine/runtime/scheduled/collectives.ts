@@ -47,6 +47,8 @@ export type CollectiveClock = {
 
 export type CollectiveQueue = {
   readonly calls: Collectives;
+  /** True if the push has nothing left to compute after the queued calls. */
+  readonly isLastStage: () => boolean;
   /** Carries out the queued calls. Returns the rest of the push, if it has one, which may queue further calls. */
   run(clock: CollectiveClock): Generator<Step, (() => unknown) | undefined>;
 };
@@ -181,6 +183,7 @@ export function createCollectiveQueue(actor: ActorContext, bounds: BoundsChecker
     (groups[members] ??= { ...fixed, members, ...createBarriers(actor, board, members) });
   return {
     calls: createCalls(actor, queue),
+    isLastStage: () => queue.every(({ finish }) => finish === undefined),
     *run(step) {
       if (queue.length === 0) return void board.begin(step.clock, 0, 1);
       if (step.active !== undefined && plan.cluster !== undefined) {

@@ -20,6 +20,7 @@ import { createSpaces } from '../spaces.ts';
 import { openReport } from '#node/engine/runtime/scheduled/attachments';
 import { packOrders, unpackReports } from '#node/engine/runtime/scheduled/batches';
 import type { ReportBatch } from './batches.ts';
+import type { ScheduleReplica } from './replicated.ts';
 
 export type PushResult = Pick<Report, 'partial' | 'pushMs'>;
 
@@ -118,7 +119,10 @@ export function createLocalWorkerChannels(actor: ProgramActorContext): WorkerCha
   };
 }
 
-export function createClusterWorkerChannels(actor: ProgramActorContext): WorkerChannels {
+export function createClusterWorkerChannels(
+  actor: ProgramActorContext,
+  replica?: ScheduleReplica,
+): WorkerChannels {
   const { arena, control, plan, thread } = actor;
   const at = (ring: 'inbox' | 'reports') => ringAddress(arena.layout, thread, ring);
   const wake = control.wakeMailbox;
@@ -131,14 +135,16 @@ export function createClusterWorkerChannels(actor: ProgramActorContext): WorkerC
   return {
     send(works, clock, shared) {
       reports.expect(clock);
-      shared.forEach(orders.push);
+      if (!replica) shared.forEach(orders.push);
       const active = works.length < plan.cluster!.workers ? works.length : undefined;
-      packOrders(works.map(encodeForwarded), { clock, active }).forEach(orders.push);
+      const batches = packOrders(works.map(encodeForwarded), { clock, active });
+      (replica?.stamp(batches) ?? batches).forEach(orders.push);
       orders.flush();
     },
     collect(count, clock) {
       orders.flush();
       for (let batch = incoming.take(); batch !== undefined; batch = incoming.take()) {
+        replica?.check(batch);
         let worker = batch.first;
         for (const { clock: reported, pushMs, partial } of unpackReports(batch))
           reports.add(worker++, {
@@ -150,7 +156,7 @@ export function createClusterWorkerChannels(actor: ProgramActorContext): WorkerC
       return reports.take(count, clock);
     },
     end(totalClocks, shared) {
-      shared.forEach(orders.push);
+      if (!replica) shared.forEach(orders.push);
       orders.push({ kind: 'end', totalClocks });
       orders.flush();
     },

@@ -8,6 +8,7 @@ import {
   createReceiver,
   decodeForwarded,
   type Assignment,
+  type Report,
   type WorkerMessage,
 } from '../messages.ts';
 import { openRingReader, openRingWriter } from '../../memory/ring.ts';
@@ -66,6 +67,15 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
       if (!isSent) control.callMailbox();
       return isSent;
     });
+  const isReplicated = plan.cluster?.replicatesSchedule === true;
+  /** Returns true if shared bytes have gone before the report. */
+  function* report({ clock, partial, pushMs }: Omit<Report, 'kind'>): Generator<Step, boolean> {
+    let shared = pusher.takeShared();
+    if (plan.cluster) ({ partial, shared } = encodeReport(actor, partial, shared));
+    for (const message of shared) yield send(message);
+    yield send({ kind: 'report', clock, partial, pushMs });
+    return shared.length > 0;
+  }
   function* steps(): Generator<Step, void> {
     for (;;) {
       let assignment: Assignment | undefined;
@@ -87,9 +97,11 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
       let pushMs = nowMs() - sinceMs;
       for (;;) {
         if (backlog.length > 0) yield wait(drainBacklog);
-        const finish =
-          (yield* pusher.waitForSignal()) ??
-          (yield* pusher.runCollectives({ clock, active, send }));
+        let finish = yield* pusher.waitForSignal();
+        // Without an order to wait for, the report would be a hop of its own.
+        if (isReplicated && !finish && pusher.isLastStage())
+          yield* report({ clock, partial, pushMs });
+        finish ??= yield* pusher.runCollectives({ clock, active, send });
         if (finish === undefined) break;
         control.setActivity(worker, 'pushing');
         const resumedMs = nowMs();
@@ -97,13 +109,11 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
         yield { kind: 'pushed', clock, partition };
         pushMs += nowMs() - resumedMs;
       }
-      let shared = pusher.takeShared();
-      if (plan.cluster) ({ partial, shared } = encodeReport(actor, partial, shared));
-      for (const message of shared) yield send(message);
       if (fileRequest !== undefined) yield wait(() => control.filed() >= fileRequest);
-      yield send({ kind: 'report', clock, partial, pushMs });
+      if (isReplicated) yield send({ kind: 'finished', clock });
+      const hasShared = !isReplicated && (yield* report({ clock, partial, pushMs }));
       // Without a pipeline, the scheduler has no use for a report before it has all.
-      if (control.countReport() || plan.pipeline > 0 || shared.length > 0) wakePeer();
+      if (control.countReport() || plan.pipeline > 0 || hasShared) wakePeer();
       clocks = clock + 1;
       busyMs = active === undefined ? pushMs : 0;
     }

@@ -2,6 +2,7 @@
 // shards, so that rank 0 does not send a full copy to each of them.
 import type { Range } from '../../../base/ranges.ts';
 import { evenShards, type Gather } from '../../../engine/collectives/operations.ts';
+import { isScheduleReplicated } from '../../../engine/program/internals.ts';
 import type { Setup, Sharing } from '../../../engine/program/program.ts';
 import type { TypedArray } from './buffers.ts';
 
@@ -17,8 +18,9 @@ export type ScatteredInput = Pick<Gather, 'shards'> & {
 /** A smaller input is not worth the clock that gathers its shards. */
 const minScatteredBytes = 2 ** 20;
 
-/** With two hosts, scattering would save rank 0 nothing. */
-export const usesScatter = ({ hosts }: Pick<Setup<unknown>, 'hosts'>) => hosts.length > 2;
+/** With two hosts, scattering would save rank 0 nothing. And a host with a copy of the driver has the input already. */
+export const usesScatter = (ctx: Pick<Setup<unknown>, 'hosts'>) =>
+  ctx.hosts.length > 2 && !isScheduleReplicated(ctx);
 
 /** Starts sending an input. Returns its shards if it is large, on any number of hosts. */
 export function sendInput(

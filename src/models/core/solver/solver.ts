@@ -21,7 +21,11 @@ import {
   type RowVisitor,
 } from '../../../engine/dataset/rows/blocks.ts';
 import { viewArray } from '../../../engine/memory/arrays.ts';
-import { skipClock } from '../../../engine/program/internals.ts';
+import {
+  isScheduleReplicated,
+  skipClock,
+  withReplicableSchedule,
+} from '../../../engine/program/internals.ts';
 import { sumPartitions } from '../../../engine/program/partition-sums.ts';
 import type {
   Context,
@@ -33,8 +37,6 @@ import type {
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import { assignPartitions, rangeItems } from '../parallel/phases.ts';
 import { localSamples, unpackBytes } from '../parallel/rows.ts';
-import { countSmallPartitions } from '../parallel/small-data.ts';
-import { countEntries } from '../train/run.ts';
 import { allocateArray, u8, type Arrays, type Layout, type TypedArray } from './buffers.ts';
 import { countChunkRows, createPartition, type Partition } from './partition.ts';
 import { sendInput, usesScatter, type Extent, type ScatteredInput } from './broadcast.ts';
@@ -87,10 +89,15 @@ type Definition<Options, Shape, Shared, Local, PerRow> = {
   /** Bytes of a worker's `work`. Default: enough to unpack a row. */
   workBytes?(shape: Shape): number;
   /**
-   * True if tasks use no collective but their `sums`, and neither their clock nor its random numbers. On small data and
-   * one worker, they are then plain calls, with the same results.
+   * True if tasks use no collective but their `sums`, and neither their clock nor its random numbers. On one
+   * worker, they are then plain calls, with the same results.
    */
   hasPlainTasks?(shape: Shape): boolean;
+  /**
+   * True if the driver reads no rows, and no buffer that only its own host's workers have written. On a slow link, every host then runs
+   * a copy of it, and no task waits for an order.
+   */
+  hasReplicableDriver?(setup: SolverSetup<Options>): boolean;
 };
 
 type Scope<Shape, Buffers> = ArraySharing & {
@@ -356,7 +363,11 @@ export class Solver<
     this.#register(task, (ctx, call) => run(ctx, call, call.argument as Argument));
     return function* (ctx, count, argument) {
       if (count === 0) return [];
-      const shares = ranges(count, Math.min(count, ctx.hosts[0]!.last));
+      const hosts = isScheduleReplicated(ctx) ? ctx.hosts : ctx.hosts.slice(0, 1);
+      const shares = ranges(
+        count,
+        Math.min(count, ...hosts.map(({ first, last }) => last - first)),
+      );
       return (yield shares.map(({ first, last }) => ({ task, argument, first, last }))) as Reply[];
     };
   }
@@ -428,9 +439,7 @@ export class Solver<
   #shorten(ctx: this['Driver'], steps: TaskSteps<void>): TaskSteps<void> {
     const worker = this.#localWorkers.get(ctx.arena.memory);
     this.#localWorkers.delete(ctx.arena.memory);
-    const isSmall = countSmallPartitions(countEntries(ctx.data)) !== undefined;
-    if (!worker || ctx.workers > 1 || !isSmall || !this.#definition.hasPlainTasks?.(ctx.shape))
-      return steps;
+    if (!worker || ctx.workers > 1 || !this.#definition.hasPlainTasks?.(ctx.shape)) return steps;
     const { poll: pollWorker } = worker;
     // During a plain call, the watchdog expects progress from the scheduler.
     const poll = () => {
@@ -494,7 +503,9 @@ export class Solver<
           this.#summed.has(buffer.name) ? buffer.bytes : 0,
         ),
       );
-    return { ...program, termBytes };
+    const isReplicable = (setup: SolverSetup<Options>) =>
+      this.#definition.hasReplicableDriver?.(setup) === true;
+    return { ...program, termBytes, ...withReplicableSchedule(isReplicable) };
   }
 
   /** What the programs without a driver have in common. */
@@ -526,6 +537,10 @@ export class Solver<
     const schedule = stepwise<Options, number, void>(function* ({ workers }) {
       for (const step of steps.keys()) yield Array.from({ length: workers }, () => step);
     });
-    return { ...this.#defineDirect((ctx, step: number) => steps[step]!(ctx)), ...schedule };
+    return {
+      ...this.#defineDirect((ctx, step: number) => steps[step]!(ctx)),
+      ...schedule,
+      ...withReplicableSchedule(() => true),
+    };
   }
 }

@@ -58,6 +58,7 @@ export async function createCheckpointHooks(
   return {
     request: {
       resume: resumed && selectRankParts(resumed, world.rank),
+      hasSavedStates: checkpointer.hosts !== undefined,
       keepEveryMs: checkpointer.everyMs,
       keptAgoMs,
       ...(canUseFiles && { filedFrom: limits.shardedCheckpointBytes }),

@@ -82,6 +82,7 @@ const solver = new Solver({
   local: ({ near, far }) => ({ near: i32(2 * near.count), far: i32(2 * far.count) }),
   constants: ['origin'],
   workBytes: ({ data, width }) => productBytes(data, width),
+  hasReplicableDriver: () => true,
 });
 type Driver = typeof solver.Driver;
 type Worker = typeof solver.Worker;

@@ -45,6 +45,7 @@ export const solver = new Solver({
       data as Samples,
       width * 12 + coding + denseBlockBytes(data) + productBytes(data, width),
     ),
+  hasReplicableDriver: () => true,
 });
 
 export type Driver = typeof solver.Driver;

@@ -127,6 +127,7 @@ const solver = new Solver({
   hasPlainTasks: () => true,
   indexesOnScan: true,
   workBytes: ({ d }) => covarianceWorkBytes(d),
+  hasReplicableDriver: () => true,
 });
 type Driver = typeof solver.Driver;
 

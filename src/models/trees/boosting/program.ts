@@ -7,6 +7,7 @@
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { upTo } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
+import { withReplicableSchedule } from '../../../engine/program/internals.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import type { StepState } from '../../../engine/program/steps.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
@@ -386,6 +387,10 @@ function createContextPicker(ctx: Ctx): (round: number) => Ctx {
 export const boostGrow = defineTypedProgram({
   name: 'boost-grow',
   canStopEarly: true,
+  // A user's metric runs in the schedule, and need not be deterministic.
+  ...withReplicableSchedule(
+    ({ options }: { options: BoostOptions }) => typeof options.evalMetric !== 'object',
+  ),
   tables: () => [],
   buffers: boostBuffers,
   pieces: ({ partitions }) => ({ scores: partitions }),

@@ -17,6 +17,7 @@ import {
   type FieldValues,
   type StructView,
 } from '../../../engine/memory/struct.ts';
+import { withReplicableSchedule } from '../../../engine/program/internals.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import type { StepState } from '../../../engine/program/steps.ts';
@@ -461,6 +462,7 @@ function* growPhase(
 export const forestGrow = defineTypedProgram({
   name: 'forest-grow',
   canStopEarly: true,
+  ...withReplicableSchedule(() => true),
   tables: () => [],
   buffers: forestBuffers,
   start: (): State => ({ grower: undefined }),

@@ -98,6 +98,7 @@ export const solver = new Solver({
   constants: ['scales'],
   workBytes: ({ data, blockSize, hasGram }) =>
     productBytes(data, Math.max(blockSize, hasGram ? gramBatch : 0)),
+  hasReplicableDriver: () => true,
 });
 export type Driver = typeof solver.Driver;
 

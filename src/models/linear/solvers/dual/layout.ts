@@ -106,6 +106,8 @@ export const solver = new Solver({
   pieces: [dualsPiece],
   chunkRows: () => batchRows,
   workBytes: (shape) => layOutWork(shape).bytes,
+  // A single replica keeps the weights on its host.
+  hasReplicableDriver: ({ partitions }) => partitions > 1,
 });
 
 export type Driver = typeof solver.Driver;

@@ -199,6 +199,7 @@ export const solver = new Solver({
   chunkRows: ({ chunkRows }) => chunkRows,
   workBytes: ({ data, isSharded }) => (isSharded ? 16 : unpackBytes(data, 0)),
   hasPlainTasks: ({ isSharded }) => !isSharded,
+  hasReplicableDriver: () => true,
 });
 
 export const vectors = new FeatureVectors(solver, vectorNames);

@@ -221,6 +221,7 @@ export const lassoSolver = new Solver({
   chunkRows: () => 16,
   workBytes: ({ columns }) => 4 * columns,
   hasPlainTasks: () => true,
+  hasReplicableDriver: () => true,
 });
 export type Driver = typeof lassoSolver.Driver;
 export type Worker = typeof lassoSolver.Worker;
