@@ -8,6 +8,7 @@ import {
   columnScales,
   listMeasuredColumns,
   computeMeanAndStdDev,
+  poolVectorDeviations,
 } from '../core/parallel/moments.ts';
 import { appendPointsProgram, type Scaling } from '../core/parallel/points.ts';
 import { isMostlyZeros } from '../core/parallel/rows.ts';
@@ -59,6 +60,7 @@ async function fitScaling(
   const singleHost = { ...session, world: singleHostWorld(threads) };
   const { means, deviations } = await computeMeanAndStdDev(singleHost, data);
   const measured = listMeasuredColumns(data);
+  poolVectorDeviations(data, deviations);
   if (standardize === 'jointly')
     deviations.fill(Math.sqrt(sumBy(measured, (j) => deviations[j]! ** 2) / measured.length));
   const factors = columnScales(data, { deviations, standardize: true });

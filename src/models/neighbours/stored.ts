@@ -96,7 +96,11 @@ export function declarePointAxes(
     tensors: { ...scaling, ...points },
     // Only columns that are not standardized get a range factor.
     ...(rangeFactor === 1 && {
-      scaling: { whole: true, ...(points && { centres: 'centres', keepsCentres: true }) },
+      scaling: {
+        whole: true,
+        poolsVectors: true,
+        ...(points && { centres: 'centres', keepsCentres: true }),
+      },
     }),
     remap: remapEntries,
     learnsFromOneClass: true,

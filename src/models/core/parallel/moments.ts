@@ -2,7 +2,7 @@
 // squares. Every host reads its own rows. In the first clock each partition sums its rows. In the second, each
 // partition adds up the sums of all partitions for a share of the columns. Then the hosts' sums are added up.
 import { collective } from '../../../base/collective.ts';
-import { sumBy } from '../../../base/lists.ts';
+import { groupBy, sumBy } from '../../../base/lists.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import { msg, type Message } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -155,6 +155,21 @@ export function hasUniformScale(data: Samples): boolean {
   return (
     schema.features.some(({ kind }) => kind === 'words') && listMeasuredColumns(data).length === 0
   );
+}
+
+/**
+ * Gives the elements of a long vector, such as an embedding, their root mean square deviation. They share a unit, and
+ * scales of their own would distort the distances. The loader names them `embedding.0`, `embedding.1`, and so on.
+ */
+export function poolVectorDeviations({ schema }: Samples, deviations: Float64Array): void {
+  const elements = schema?.features.filter(
+    ({ kind, name }) => kind === 'number' && /.\.\d+$/.test(name),
+  );
+  for (const vector of groupBy(elements ?? [], ({ name }) => name.replace(/\d+$/, '')).values()) {
+    if (vector.length < sameUnitMin) continue;
+    const pooled = Math.sqrt(sumBy(vector, ({ to }) => deviations[to]! ** 2) / vector.length);
+    for (const { to } of vector) deviations[to] = pooled;
+  }
 }
 
 /**

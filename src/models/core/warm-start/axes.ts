@@ -32,6 +32,8 @@ export type ScalingAxes = {
   readonly keepsCentres?: boolean;
   /** Every host has all rows. */
   readonly whole?: boolean;
+  /** See `poolVectorDeviations`. */
+  readonly poolsVectors?: boolean;
   /** The scale of a constant column; default 0. */
   readonly constantScale?: number;
 };

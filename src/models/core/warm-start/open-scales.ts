@@ -9,6 +9,7 @@ import {
   constantTolerance,
   hasUniformScale,
   listMeasuredColumns,
+  poolVectorDeviations,
 } from '../parallel/moments.ts';
 import { storeFloats } from '../prepare/row-columns.ts';
 import { findTensor, viewFloats, type ScalingAxes, type WarmBatch } from './axes.ts';
@@ -62,7 +63,7 @@ export async function fitOpenScales(
   session: Session,
   from: TrainedModel,
   { data, newColumns, mayStandardize }: Omit<WarmBatch, 'fitted'>,
-  { centres: centresName, keepsZeros, keepsCentres, whole, constantScale = 0 }: ScalingAxes,
+  { centres: centresName, keepsZeros, keepsCentres, constantScale = 0, ...axes }: ScalingAxes,
 ) {
   const { arena } = session.host;
   const [scales, centres] = [
@@ -75,9 +76,12 @@ export async function fitOpenScales(
     known.length === 0 || constantScale === 1 ? mayStandardize : known.some((j) => scales[j] !== 1);
   const open = measured.filter((j) => newColumns?.[j] === 1 || scales[j] === constantScale);
   if (scales.length === 0 || !isStandardized || open.length === 0) return { model: from, fitted };
-  const world = whole ? singleHostWorld(session.host.threads) : session.world;
+  const world = axes.whole ? singleHostWorld(session.host.threads) : session.world;
   const columns = await measureColumns({ ...session, world }, data);
   const isSparse = centresName !== undefined && hasUniformScale(data);
+  const deviations = Float64Array.from(scales, (scale) =>
+    scale === constantScale ? 0 : 1 / scale,
+  );
   for (const j of open) {
     const { mean, variance, density, nonzeroSquare } = columns[j]!;
     const [isNew, centre] = [newColumns?.[j] === 1, centres[j] ?? mean];
@@ -93,8 +97,12 @@ export async function fitOpenScales(
     )
       [newCentre, deviation] = [(mean + centre) / 2, Math.abs(mean - centre)];
     if (isNew || (deviation > 0 && !keepsCentres)) centres[j] = newCentre;
-    scales[j] = deviation > 0 ? Math.min(1e38, 1 / deviation) : constantScale;
-    if (deviation > 0) fitted.add(j);
+    deviations[j] = deviation;
+  }
+  if (axes.poolsVectors) poolVectorDeviations(data, deviations);
+  for (const j of open) {
+    scales[j] = deviations[j]! > 0 ? Math.min(1e38, 1 / deviations[j]!) : constantScale;
+    if (deviations[j]! > 0) fitted.add(j);
   }
   const changes = { scales, ...(centresName !== undefined && { [centresName]: centres }) };
   return { model: replaceFloats(arena, from, changes), fitted };
