@@ -33,6 +33,7 @@ const rows = 60;
 const table = draw(rows, 9);
 const numbers = table.map(numericLabel);
 const amounts = numbers.map((number) => Math.fround(number + 5));
+const rowLength = Math.hypot(...table.flat(), ...amounts) / Math.sqrt(rows);
 const classLabel = ([a = 0, b = 0]: readonly number[]) => (a + b / 4 > 0.6 ? 'yes' : 'no');
 const ratings = Array.from({ length: 90 }, (_, i) => {
   return [i % 12, (7 * (i % 12) + Math.floor(i / 12)) % 15, 1 + prng.below(5)] as const;
@@ -331,7 +332,12 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   ],
   'gaussian-mixture reg-covar': [{ file: 'amounts', stated: 1e-6, other: 1e-3 }],
   'sparse-coding alpha': [
-    { file: 'amounts', stated: 1, other: 0.5, beside: { 'n-components': 3 } },
+    {
+      file: 'amounts',
+      stated: Number((rowLength / 10).toPrecision(2)),
+      other: 1,
+      beside: { 'n-components': 3 },
+    },
   ],
   'nmf init': [
     { file: 'amounts', stated: 'nndsvd', other: 'columns', beside: { 'n-components': 3 } },
@@ -372,10 +378,32 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   ],
   'mf learning-rate': [{ file: 'ratings', stated: 0.12, other: 0.01, maxIter: 3 }],
   'lda doc-topic-prior': [
-    { file: 'texts', stated: 5, other: 0.1, maxIter: 5, beside: { 'n-components': 2 } },
+    { file: 'texts', stated: 0.5, other: 0.1, maxIter: 5, beside: { 'n-components': 2 } },
+    {
+      file: 'texts',
+      stated: 5,
+      other: 0.1,
+      maxIter: 5,
+      beside: { 'n-components': 2, 'optimize-interval': 0 },
+    },
   ],
   'lda topic-word-prior': [
-    { file: 'texts', stated: 0.01, other: 0.5, maxIter: 5, beside: { 'n-components': 2 } },
+    {
+      file: 'texts',
+      stated: 0.01,
+      other: 0.5,
+      maxIter: 5,
+      beside: { 'n-components': 2, 'doc-topic-prior': 5 },
+    },
+  ],
+  'lda optimize-interval': [
+    {
+      file: 'texts',
+      stated: 0,
+      other: 2,
+      maxIter: 15,
+      beside: { 'n-components': 2, 'doc-topic-prior': 5 },
+    },
   ],
   'medlda doc-topic-prior': [
     { file: 'texts', stated: 3.2, other: 0.1, maxIter: 5, beside: { 'n-components': 2 } },

@@ -246,8 +246,8 @@ function normalizeJob({ job }: Identity, isHashed: (option: string) => boolean):
 
 /**
  * The options that had default values. A resumed training keeps these values, even if this release has other defaults.
- * States of 0.1.0 and of programs do not say which options were given. For them only `standardize` and boosting's
- * former defaults, its λ and the squared loss, are kept.
+ * States of 0.1.0 and of programs do not say which options were given. For them only the defaults that have become
+ * rules are kept.
  */
 export function extractDefaults({ job, given }: Identity): Readonly<Record<string, unknown>> {
   // The stored default of lda's window is only the least that its rule chooses.
@@ -256,6 +256,8 @@ export function extractDefaults({ job, given }: Identity): Readonly<Record<strin
   );
   const isOld = (name: string, value: unknown) =>
     name === 'standardize' ||
+    (job['model'] === 'lda' && name === 'optimize-interval') ||
+    (job['model'] === 'sparse-coding' && name === 'lambda') ||
     (job['model'] === 'boosting' &&
       (name === 'lambda' || (name === 'loss' && value === 'squared')));
   // Earlier releases implied this value by other options, too.

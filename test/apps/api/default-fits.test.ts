@@ -62,7 +62,7 @@ function drawUniform(rows: number, columns: number, max: number) {
 
 for (const [name, options, X, maxIter] of [
   ['NMF', { betaLoss: 'kullback-leibler' }, drawAwkwardTable('pure noise', 1).X, 500],
-  ['DictionaryLearning', {}, drawUniform(60, 30, 100), 50],
+  ['DictionaryLearning', { alpha: 1 }, drawUniform(60, 30, 100), 50],
 ] as const) {
   test(`${name}: a slow default fit converges, and an explicit limit is reported`, async () => {
     const rows = X.map((row) => row.map(Math.abs));

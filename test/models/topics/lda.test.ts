@@ -2,6 +2,9 @@
 // counts, and the same seed makes the same model on any threads.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createRandom } from '../../../bench/quality/random.ts';
+import { upTo } from '../../../src/base/lists.ts';
+import { close as closeLibrary, LatentDirichletAllocation } from '../../../src/index.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { placeCorpus, plantTopics, samplers } from '../../helpers/lda.ts';
@@ -234,5 +237,29 @@ test('lda: a partition indexes only its own words', () =>
     // 8 parts would have 4 bytes for each word.
     assert.ok(taken > 0 && taken < 50, `${taken} bytes for each word`);
   }));
+
+test('lda: by default, topics of short texts predict better than fixed priors', async () => {
+  const random = createRandom(1, 0);
+  const topics = upTo(8).map(() => random.shuffle(upTo(400)));
+  const draw = (count: number) =>
+    upTo(count).map(() => {
+      const topic = random.pick(topics);
+      return upTo(10)
+        .map(() => `w${topic[random.zipf(400)]}`)
+        .join(' ');
+    });
+  const [texts, later] = [draw(600), draw(300)];
+  const measure = async (options: object) => {
+    const model = await new LatentDirichletAllocation({
+      nComponents: 8,
+      threads: 1,
+      ...options,
+    }).fit(texts);
+    return model.perplexity(later);
+  };
+  const [usual, fixed] = [await measure({}), await measure({ optimizeInterval: 0 })];
+  await closeLibrary();
+  assert.ok(usual < 0.9 * fixed, `${usual} against ${fixed}`);
+});
 
 test.run();

@@ -54,7 +54,7 @@ const options = {
   alpha: number('L1 regularization strength λ of the codes: larger values give sparser codes', {
     min: 0,
     max: 1e39,
-    defaultText: '1; for rows shorter than 2, a tenth of their length',
+    defaultText: "a tenth of the rows' root mean square length",
   }),
   nonNegative: flag('constrain atoms and codes to be non-negative', false),
   batchSize: withAutoDefault(
@@ -114,8 +114,8 @@ type Values = OptionValues<typeof options>;
 type Chosen = { readonly alpha: number };
 type Request = TrainRequest<Samples, Resolved<Values, Chosen>, SparseCodingFacts>;
 
-/** An atom has at most the length 1, so a row needs a length well above λ to get a code. */
-const [minUsualLength, shortRowShare] = [2, 0.1];
+/** Of the rows' length. With a much larger λ rows get no code, and with a much smaller one any dictionary fits them. */
+const alphaShare = 0.1;
 
 async function resolveAlpha(
   session: Session,
@@ -130,8 +130,7 @@ async function resolveAlpha(
   const length = Math.sqrt(
     means.reduce((sum, mean, j) => sum + mean ** 2 + deviations[j]! ** 2, 0),
   );
-  const isShort = length > 0 && length < minUsualLength;
-  const alpha = from?.facts.lambda ?? (isShort ? roundToDigits(shortRowShare * length, 2) : 1);
+  const alpha = from?.facts.lambda ?? (length > 0 ? roundToDigits(alphaShare * length, 2) : 1);
   resolver.followUnits({ alpha });
   resolver.applyRule('sparse-coding-alpha', { alpha });
 }

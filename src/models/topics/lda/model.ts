@@ -9,6 +9,7 @@
 // The program is in program.ts, its two samplers in sampler.ts.
 import { SystemError } from '../../../base/errors.ts';
 import { roundToDigits } from '../../../base/decimal.ts';
+import { sumBy } from '../../../base/lists.ts';
 import { msg } from '../../../base/message.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
@@ -45,6 +46,7 @@ import {
   defaultMaxIter,
   options,
   resolveLdaOptions,
+  shortTexts,
   type UnresolvedLdaRequest,
   type LdaRequest,
   type LdaSettings,
@@ -115,13 +117,22 @@ async function resolveTopics(
   }
   if (from !== undefined)
     resolver.applyRule('topic-prior', { keepsSavedAlpha: fixed.docTopicPrior === undefined });
-  const savedBeta = values.optimizeInterval === 0 ? from?.facts.beta : undefined;
+  const fitsPriors =
+    (from ?? fixed.docTopicPrior ?? fixed.topicWordPrior ?? fixed.optimizeInterval) === undefined &&
+    data.tokens < shortTexts.tokens * data.documents;
+  const { optimizeInterval } = resolver.applyRule('topic-prior', {
+    optimizeInterval: fitsPriors ? shortTexts.optimizeInterval : 0,
+  });
+  const usualSum = fitsPriors ? shortTexts.alphaSum : defaultAlphaSum;
+  // Rounding restores the sum of equal priors.
+  const alphaSum = from ? roundToDigits(sumBy(from.facts.alpha), 12) : usualSum;
+  const savedBeta = optimizeInterval === 0 ? from?.facts.beta : undefined;
   const { topicWordPrior } = resolver.applyRule('topic-prior', {
     topicWordPrior: savedBeta ?? defaultBeta,
   });
   const withTopics = (nComponents: number): LdaRequest => {
-    const { docTopicPrior = defaultAlphaSum / nComponents } = fixed;
-    const chosen = { nComponents, docTopicPrior, topicWordPrior, window };
+    const { docTopicPrior = alphaSum / nComponents } = fixed;
+    const chosen = { nComponents, docTopicPrior, topicWordPrior, optimizeInterval, window };
     return { ...request, options: { ...values, ...chosen } };
   };
   const optionSearch =
@@ -130,7 +141,7 @@ async function resolveTopics(
       : undefined;
   const nComponents = fixed.nComponents ?? optionSearch!.bestValue;
   if (optionSearch) resolver.acceptTrial('topic-count', { nComponents });
-  resolver.applyRule('topic-prior', { docTopicPrior: defaultAlphaSum / nComponents });
+  resolver.applyRule('topic-prior', { docTopicPrior: alphaSum / nComponents });
   const raised = { window: { value: minWindow, source: 'rule', by: 'lda-window' } } as const;
   return {
     ...(optionSearch && { optionSearch }),

@@ -18,6 +18,11 @@ export const defaultMaxIter = 100;
 export const defaultBeta = 0.01;
 /** Σ α without --doc-topic-prior. */
 export const defaultAlphaSum = 10;
+/**
+ * Texts with fewer `tokens` on average would be outweighed by that prior, and then no fixed priors suit them all. So they
+ * start from a weak α, and fit α and β.
+ */
+export const shortTexts = { tokens: 50, alphaSum: 1, optimizeInterval: 10 } as const;
 const maxTopics = 1_000_000;
 /** Approximate bytes per token in a window: its position, its topic, and its share of a document. */
 const windowTokenBytes = 16;
@@ -50,7 +55,10 @@ const priors = priorOptions(defaultAlphaSum);
 
 export const options = {
   nComponents: orAuto(integer('number of topics', { default: 100, min: 2, max: maxTopics })),
-  ...priors,
+  docTopicPrior: {
+    ...priors.docTopicPrior,
+    defaultText: `${defaultAlphaSum} / topics; for short texts, fitted from ${shortTexts.alphaSum} / topics`,
+  },
   topicWordPrior: dataDependent(priors.topicWordPrior, `${defaultBeta}`),
   parallel: choice('no effect: words are always rotated between hosts', ['rotation', 'server']),
   sampler: choice(
@@ -59,7 +67,11 @@ export const options = {
   ),
   optimizeInterval: integer(
     'iterations between updates of the priors α (per topic) and β; 0: keep them fixed',
-    { default: 0, min: 0, max: 1e9 },
+    {
+      defaultText: `${shortTexts.optimizeInterval} for short texts, unless a prior is given; else 0`,
+      min: 0,
+      max: 1e9,
+    },
   ),
   evaluateInterval: integer('iterations between log-likelihood evaluations', {
     default: 10,
@@ -83,7 +95,7 @@ export const options = {
 type LdaOptionValues = OptionValues<typeof options>;
 /** `keepsSavedAlpha`: a warm start returns the α of its model. */
 export type LdaSettings = Readonly<
-  Record<'nComponents' | 'docTopicPrior' | 'topicWordPrior' | 'window', number>
+  Record<'nComponents' | 'docTopicPrior' | 'topicWordPrior' | 'optimizeInterval' | 'window', number>
 > & {
   /** MiB of a window in a checkpoint whose --window has grown. */
   readonly minWindow?: number;
