@@ -23,6 +23,7 @@ const modelMetricNames = new Map([
   ['pca explained', 'explained variance ratio'],
   ['nmf error', 'relative reconstruction error'],
   ['sparse-coding error', 'relative reconstruction error'],
+  ['dml trainAccuracy', '1-NN training accuracy, learned metric'],
   ['dml baselineAccuracy', '1-NN accuracy, Euclidean'],
   ['dml accuracy', '1-NN accuracy, learned metric'],
 ]);

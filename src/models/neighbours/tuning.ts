@@ -166,14 +166,20 @@ export async function chooseNeighbourCount(
   return { nNeighbors: best!.candidate, metrics: best!.score.metrics };
 }
 
-/** The fraction of rows whose nearest other row has the same class. `scales`: address of the columns' scale factors. */
+/**
+ * The fraction of rows whose nearest other row has the same class. `scales`: address of the columns' scale factors.
+ * `among`: the rows that are searched, if not these.
+ */
 export async function computeNearestAccuracy(
   session: Session,
   data: Samples,
-  scales?: number,
+  { scales, among }: { readonly scales?: number; readonly among?: Samples | undefined } = {},
 ): Promise<number> {
   const nearest = { choices: [1], votes: 'equal', standardize: false } as const;
   const options = { ...nearest, ...(scales !== undefined && { scales }) };
-  const [metrics = {}] = await evaluateOnSample(session, data, options);
+  const points = among && (await storePoints(session, among, options));
+  const [metrics = {}] = await (points
+    ? scoreChoices(session, data, points, { ...options, areStored: false })
+    : evaluateOnSample(session, data, options));
   return metrics['accuracy'] ?? 0;
 }

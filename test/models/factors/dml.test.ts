@@ -43,8 +43,43 @@ test('full-rank and low-rank metrics bring rows of the same class together', asy
       Array<number>(rank).fill(10),
     );
     const scored = await model.score(X, y);
-    assert.is(scored['accuracy'], accuracy);
+    assert.ok(scored['accuracy']! > 0.97);
   }
+});
+
+test('the reported accuracy is that of rows which the metric has not seen', async () => {
+  const noise = Array.from({ length: 90 }, () => Array.from({ length: 60 }, prng.uniform));
+  const model = await new MetricLearning({ threads: 1, pairs: 1000 }).fit(noise, y.slice(0, 90));
+  const { accuracy: seen = 0 } = await model.score(noise, y.slice(0, 90));
+  assert.ok(model.summary.metrics['accuracy']! < 0.55, `on its training rows: ${seen}`);
+});
+
+test('pairs name the rows of the data, also after rows that are skipped', async () => {
+  const rows = X.slice(0, 60).map(([a, b, c], i) => {
+    return { a: a!, b: b!, c: i % 9 === 4 ? null : c!, kind: i % 7 === 3 ? null : y[i]! };
+  });
+  const used = [...rows.keys()].filter((i) => rows[i]!.c !== null && rows[i]!.kind !== null);
+  const write = (name: string, text: string) => (
+    writeFileSync(join(folder, name), text),
+    join(folder, name)
+  );
+  const listPairs = (numbers: readonly number[], step: number) =>
+    numbers
+      .slice(step)
+      .map((row, i) => `${numbers[i]} ${row}\n`)
+      .join('');
+  const call = (numbers: readonly number[], more = '') => ({
+    similar: write('similar', listPairs(numbers, 3) + more),
+    dissimilar: write('dissimilar', listPairs(numbers, 1)),
+  });
+  const [table, threads] = [{ missing: 'drop' }, 1] as const;
+  const fitRows = async (all: typeof rows, pairs: object) =>
+    (await new MetricLearning({ threads, table, ...pairs }).fit(all, 'kind')).summary.objective;
+  const expected = await fitRows(
+    used.map((i) => rows[i]!),
+    call([...used.keys()]),
+  );
+  assert.is(await fitRows(rows, call(used, '3 0\n')), expected);
 });
 
 test('the learned metric is no worse than Euclidean distance on multimodal classes', async () => {

@@ -51,11 +51,17 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 import { refuseOffsets } from '../inputs/base-margins.ts';
 import { isShort } from '../inputs/row-list.ts';
+import { namesRows } from '../../../models/core/options/per-run.ts';
 import { hasUserCode, listCodeModules } from '../../../base/program-path.ts';
 import { numberRows } from '../../../engine/dataset/rows/row-values.ts';
 import { copyOptions } from '../options/resolve-options.ts';
 import { toVariantOptions } from '../../../models/core/options/variant-options.ts';
 import { ExitStack } from '../../../base/exit-stack.ts';
+
+const needsRowNumbers = (
+  model: { readonly name: string },
+  options: Parameters<typeof hasUserCode>[0],
+) => hasUserCode(options) || namesRows(model.name, options);
 
 /** A model, with what an estimator class decides only when it has the data. */
 export type Learner = Defined<Samples, OptionTable> & {
@@ -160,10 +166,8 @@ async function prepareRows(resolved: ResolvedFit<LoadedInput>, call: FitCall) {
     ...resolved.request,
     test: undefined,
     data,
-    ...(hasUserCode(options) && {
-      data: numberRows(data, resolved.read.labelledRows),
-      classLabels: resolved.read.classes,
-    }),
+    ...(needsRowNumbers(model, options) && { data: numberRows(data, resolved.read.labelledRows) }),
+    ...(hasUserCode(options) && { classLabels: resolved.read.classes }),
     validation,
     options,
     ...(isIncremental && { isIncremental }),
@@ -256,7 +260,7 @@ function* planLoading(
     namesWrappers: hasWrapperColumn([...Object.values(options), columns.group, time].map(String)),
     coded: model.coded,
     sharesOnes: true,
-    ...(hasUserCode(options) && { numbersRows: true }),
+    ...(needsRowNumbers(model, options) && { numbersRows: true }),
     hasRatingIds: model.hasRatingIds,
     comparesRows: model.comparesRows === true,
     keepsColumns: model.hasFixedColumns,

@@ -3,6 +3,12 @@
 //   objective   `formula` below
 //
 // L has `--n-components` rows. A warm start begins with the model's L.
+import { attempt } from '../../../base/attempt.ts';
+import { sumBy } from '../../../base/lists.ts';
+import { muteSession } from '../../core/holdout/fold-model.ts';
+import { createInnerSplits } from '../../core/holdout/inner-splits.ts';
+import { countTrialFolds, trialShare } from '../../core/holdout/trial-folds.ts';
+import type { Split } from '../../splits/attributes.ts';
 import { throwConfigError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { singleHostWorld } from '../../../base/world.ts';
@@ -24,7 +30,13 @@ import { resolveThenTrain, type Resolved, type Resolver } from '../../core/setti
 import { runTrial } from '../../core/settings/trial.ts';
 import type { Score } from '../../core/settings/winner.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
-import { convergenceFields, resolveLimits, run, runLocal } from '../../core/train/run.ts';
+import {
+  convergenceFields,
+  hasEndedEarly,
+  resolveLimits,
+  run,
+  runLocal,
+} from '../../core/train/run.ts';
 import { allocateDenseRows } from '../../explain/sample.ts';
 import { columnScales, computeMeanAndStdDev } from '../../core/parallel/moments.ts';
 import { computeNearestAccuracy } from '../../neighbours/tuning.ts';
@@ -33,7 +45,7 @@ import { takeSamples } from '../../core/holdout/subset.ts';
 import { project } from '../project.ts';
 import { resolveDirectionCount } from '../pca/directions.ts';
 import { lanczosProgram } from '../pca/lanczos/program.ts';
-import { asPairs, drawPairs, readPairs } from './pairs.ts';
+import { asPairs, drawPairs, hasPairs, readPairs } from './pairs.ts';
 import { findPreconditioner, findUniformFactor, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
@@ -131,8 +143,8 @@ async function preparePairs(
   if (similar === undefined || dissimilar === undefined)
     return throwConfigError(msg`--similar and --dissimilar must be used together`);
   return {
-    near: await readPairs(session, similar, data.rows),
-    far: await readPairs(session, dissimilar, data.rows),
+    near: await readPairs(session, similar, data),
+    far: await readPairs(session, dissimilar, data),
   };
 }
 
@@ -210,12 +222,8 @@ async function projectRows(session: Session, trained: TrainedModel<DmlFacts>, da
   };
 }
 
-/** Leave-one-out nearest-neighbour accuracy after mapping the rows by L. */
-async function computeMappedAccuracy(
-  session: Session,
-  trained: TrainedModel<DmlFacts>,
-  data: Samples,
-): Promise<number> {
+/** The rows after mapping them by L, with their labels. */
+async function mapRows(session: Session, trained: TrainedModel<DmlFacts>, data: Samples) {
   const { arena } = session.host;
   const { count: columns, values } = await projectRows(session, trained, data);
   const { rows, classes } = data;
@@ -226,8 +234,19 @@ async function computeMappedAccuracy(
   const copyRow = (i: number) =>
     arena.f32.set(values.subarray(i * columns, (i + 1) * columns), x / 4 + i * projected.stride);
   await runCooperatively(forEachInSteps(rows, cellCost + columns, copyRow), undefined);
-  return computeNearestAccuracy(session, projected);
+  return projected;
 }
+
+/** Nearest-neighbour accuracy under L: by leaving one out, or with the neighbours `among` other rows. */
+const computeMappedAccuracy = async (
+  session: Session,
+  trained: TrainedModel<DmlFacts>,
+  data: Samples,
+  among?: Samples,
+) =>
+  computeNearestAccuracy(session, await mapRows(session, trained, data), {
+    among: among && (await mapRows(session, trained, among)),
+  });
 
 /** Leave-one-out nearest-neighbour accuracy on the scaled columns (`baselineAccuracy`) and under L (`accuracy`). */
 async function compareAccuracy(
@@ -236,16 +255,19 @@ async function compareAccuracy(
   data: Samples,
 ): Promise<Metrics> {
   if (data.classes.length === 0) return {};
+  const scales = tensorAddress(trained, 'scales');
   return {
-    baselineAccuracy: await computeNearestAccuracy(session, data, tensorAddress(trained, 'scales')),
+    baselineAccuracy: await computeNearestAccuracy(session, data, { scales }),
     accuracy: await computeMappedAccuracy(session, trained, data),
   };
 }
 
 /** Weights to try for L in a blend with the principal components. The components preserve the original distances. */
 const blendWeights = [1, 0.75, 0.5, 0.25, 0];
-/** Maximum number of rows used to compare these blends. */
-const maxBlendRows = 5000;
+/** Maximum number of rows among which the neighbours of validation rows are searched. */
+const maxNeighbourRows = 10_000;
+/** A row has few distinct nearby partners, so further pairs would only slow a fold down. */
+const maxFoldPairsPerRow = 10;
 
 type Values = OptionValues<typeof options>;
 /** `blendWeight`: the weight of L in its blend with the principal components. */
@@ -296,7 +318,78 @@ async function learnMap(session: Session, request: Request, settings: MapSetting
   return { limits, learned, fit, blend, toModel };
 }
 
-/** Where the original distances already work well, L alone may be worse. The trial of blends needs L, and returns it. */
+/** The accuracies of a fold's validation rows: without L, and for each of `blendWeights`. */
+type FoldScore = Score &
+  Readonly<Record<'rows' | 'baseline', number>> & { readonly blends: readonly number[] };
+
+/** Learns L without a fold's rows, and classifies them by their nearest other rows. */
+async function validateFold(
+  session: Session,
+  request: Request,
+  settings: MapSettings,
+  fold: Split,
+) {
+  const { arena } = session.host;
+  const [train, holdout] = [fold.train, fold.holdout].map((rows) =>
+    takeSamples(arena, request.data, rows),
+  ) as [Samples, Samples];
+  if (!hasPairs(session, train)) return undefined;
+  const pairs = Math.min(request.options.pairs, maxFoldPairsPerRow * train.rows);
+  const { toModel, blend } = await learnMap(
+    muteSession(session),
+    { ...request, data: train, options: { ...request.options, pairs } },
+    settings,
+  );
+  const among = takeSamples(
+    arena,
+    train,
+    pickSampleRows(arena, train, Math.min(train.rows, maxNeighbourRows)),
+  );
+  const blends: number[] = [];
+  for (const weight of blendWeights)
+    blends.push(await computeMappedAccuracy(session, toModel(blend(weight)), holdout, among));
+  const scales = tensorAddress(toModel(0), 'scales');
+  const baseline = await computeNearestAccuracy(session, holdout, { scales, among });
+  return { loss: 0, rows: holdout.rows, baseline, blends };
+}
+
+/** Returns the best of `blendWeights` with its accuracy; undefined if too few rows can be held out. */
+async function chooseBlend(session: Session, request: Request, settings: MapSettings) {
+  const { data, randomState } = request;
+  const { arena, threads } = session.host;
+  // Every host has all rows.
+  const count = await countTrialFolds({ ...session, world: singleHostWorld(threads) }, request);
+  const size = count > 1 ? { folds: 1 / trialShare } : { share: trialShare };
+  const folds = attempt(() => createInnerSplits(arena, data, { ...size, randomState }))?.slice(
+    0,
+    count,
+  );
+  if (folds === undefined) return undefined;
+  const { best } = await runTrial<undefined, FoldScore>(session, {
+    name: 'dml-blend',
+    // One training scores every blend.
+    candidates: () => [undefined],
+    folds: folds.length,
+    score: (own, _, fold) => validateFold(own, request, settings, folds[fold]!),
+    combine(scores) {
+      const rows = sumBy(scores, (score) => score.rows);
+      const average = (read: (score: FoldScore) => number) =>
+        sumBy(scores, (score) => score.rows * read(score)) / rows;
+      const blends = blendWeights.map((_, i) => average((score) => score.blends[i]!));
+      return { loss: 0, rows, baseline: average((score) => score.baseline), blends };
+    },
+    checkpointKey: (_, fold) => ({ name: `blends fold ${fold}` }),
+  });
+  if (best === undefined) return undefined;
+  const { blends, baseline: baselineAccuracy } = best.score;
+  const accuracy = Math.max(...blends);
+  return {
+    blendWeight: blendWeights[blends.indexOf(accuracy)]!,
+    metrics: { baselineAccuracy, accuracy },
+  };
+}
+
+/** Where the original distances already work well, L alone may be worse. Returns L, and the accuracies of validation rows. */
 async function resolveMap(session: Session, request: Request, resolver: Resolver<Chosen>) {
   const { data, from } = request;
   const counts = { saved: from?.facts.nComponents, usual: defaultRank };
@@ -306,25 +399,28 @@ async function resolveMap(session: Session, request: Request, resolver: Resolver
   const map = await learnMap(session, request, { nComponents, preconditions });
   resolver.applyRule('dml-pairs', { blendWeight: 1 });
   const hasDrawnPairs = data.classes.length > 0 && request.options.similar === undefined;
-  if (!hasDrawnPairs || resolver.fixed.blendWeight !== undefined) return map;
-  const { arena } = session.host;
-  const rows = pickSampleRows(arena, data, Math.min(data.rows, maxBlendRows));
-  const sample = takeSamples(arena, data, rows);
-  const { best } = await runTrial<number, Score>(session, {
-    name: 'dml-blend',
-    candidates: () => blendWeights,
-    score: async (own, weight) => ({
-      loss: -(await computeMappedAccuracy(own, map.toModel(map.blend(weight)), sample)),
-    }),
-  });
-  resolver.acceptTrial('dml-blend', { blendWeight: best!.candidate });
-  return map;
+  const isOpen = hasDrawnPairs && resolver.fixed.blendWeight === undefined;
+  const best =
+    isOpen && !(await hasEndedEarly(session))
+      ? await chooseBlend(session, request, { nComponents, preconditions })
+      : undefined;
+  if (best) resolver.acceptTrial('dml-blend', { blendWeight: best.blendWeight });
+  return { ...map, validated: best?.metrics };
 }
+
+const measureTrainAccuracy = async (
+  session: Session,
+  trained: TrainedModel<DmlFacts>,
+  data: Samples,
+) =>
+  data.classes.length > 0
+    ? { trainAccuracy: await computeMappedAccuracy(session, trained, data) }
+    : {};
 
 async function blendMap(
   session: Session,
   { data, options: { blendWeight } }: Request<Resolved<Values, Chosen>>,
-  { limits, learned, fit, blend, toModel }: Awaited<ReturnType<typeof learnMap>>,
+  { limits, learned, fit, blend, toModel, validated }: Awaited<ReturnType<typeof resolveMap>>,
 ): Promise<FitResult<DmlFacts>> {
   const [, nIter = 0, improvement = 0] = learned.buffers.results;
   // A single pass evaluates the objective of the blend, on the same pairs.
@@ -340,7 +436,7 @@ async function blendMap(
     tensors: trained.tensors,
     objective: runResult.buffers.results[0]!,
     nIter,
-    metrics: await compareAccuracy(session, trained, data),
+    metrics: validated ?? (await measureTrainAccuracy(session, trained, data)),
     ...convergenceFields(improvement, limits),
   };
 }

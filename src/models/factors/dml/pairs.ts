@@ -39,6 +39,13 @@ function groupRowsByLabel({ host }: Session, data: Samples): number[][] {
   return groups.filter((group) => group.length > 0);
 }
 
+const allowPairs = (groups: readonly number[][]) =>
+  groups.length > 1 && groups.some((group) => group.length > 1);
+
+/** True if the labels allow pairs of both kinds. */
+export const hasPairs = (session: Session, data: Samples): boolean =>
+  allowPairs(groupRowsByLabel(session, data));
+
 const pickRandom = (prng: Prng, rows: readonly number[]) => rows[prng.below(rows.length)]!;
 
 /**
@@ -56,7 +63,7 @@ export function* drawPairs(
   const groups = groupRowsByLabel(session, data);
   yield;
   const multiRowGroups = groups.filter((group) => group.length > 1);
-  if (groups.length < 2 || multiRowGroups.length === 0) {
+  if (!allowPairs(groups)) {
     const rule = 'dml needs pairs of rows from the same class and from different classes';
     throw new SystemError('ERR_DATA', `${rule}: the labels have ${groups.length} with rows`);
   }
@@ -110,9 +117,32 @@ function parsePairs(path: string, text: string, rows: number): number[] {
   throw new SystemError('ERR_DATA', `${path}:1:1: expected at least one pair of rows, got none`);
 }
 
+/** Turns positions in the source into rows. It leaves out the pairs with a row that was skipped or held out. */
+function locatePairs(
+  { warn }: Session,
+  path: string,
+  positions: number[],
+  { rowNumbers }: Samples,
+) {
+  if (rowNumbers === undefined) return positions;
+  const rows = new Map(Array.from(rowNumbers, (position, row) => [position, row]));
+  const located = positions.map((position) => rows.get(position));
+  const used = located.filter(
+    (row, i): row is number => row !== undefined && located[i ^ 1] !== undefined,
+  );
+  const reason = 'have a row that is skipped or held out';
+  if (used.length === 0) throw new SystemError('ERR_DATA', `${path}: all pairs ${reason}`);
+  const lost = (positions.length - used.length) / 2;
+  if (lost > 0) warn(`${path}: dropped ${lost} pairs that ${reason}`);
+  return used;
+}
+
 /** Reads the pairs of a file on rank 0. @throws ERR_CONFIG, ERR_DATA */
-export async function readPairs(session: Session, path: string, rows: number): Promise<Pairs> {
+export async function readPairs(session: Session, path: string, data: Samples): Promise<Pairs> {
   const { world } = session;
+  // Without counts, rows may have been skipped after the last one.
+  const hasGaps = data.rowNumbers?.some((position) => position >= data.rows) === true;
+  const rows = (data.rowNumbers && data.rowCounts?.read) ?? (hasGaps ? 2 ** 31 : data.rows);
   const indices = await collective(world, 'pairs', async (comm) => {
     const read = () =>
       readFile(path).catch((cause: unknown) => {
@@ -123,5 +153,5 @@ export async function readPairs(session: Session, path: string, rows: number): P
       world.rank === 0 ? parsePairs(path, decodeSettings(await read(), path), rows) : [];
     return (await comm.allGather(localIndices))[0]!;
   });
-  return allocatePairs(session, indices);
+  return allocatePairs(session, locatePairs(session, path, indices, data));
 }
