@@ -1,11 +1,13 @@
 // The families of `--list` that draw their own data. Those of tables are the `modelLists` of models.ts.
 import { drawDml, drawFm, drawSparseCoding } from './families/factors.ts';
 import { createPlantedFamily } from './families/planted.ts';
+import { recommendFamily } from './families/recommend.ts';
 import { drawLda, drawMedlda } from './families/topics.ts';
 import { updates } from './families/updates.ts';
 import type { Family } from './family.ts';
 
 export const families: Readonly<Record<string, Family>> = {
+  mf: recommendFamily,
   lda: createPlantedFamily(drawLda),
   medlda: createPlantedFamily(drawMedlda),
   fm: createPlantedFamily(drawFm),

@@ -89,7 +89,8 @@ export type ReadingRules = Pick<
   | 'keepsPositions'
   | 'keepsColumns'
   | 'legacyTypes'
-> & { readonly ignoresValidationWeights?: boolean };
+> &
+  Pick<CorpusOptions, 'keepsRawWords'> & { readonly ignoresValidationWeights?: boolean };
 
 /** What an attempt knows of its launch. */
 export type LaunchInfo = {

@@ -136,6 +136,21 @@ test('warm start: medlda appends new words and classes, and still knows the abse
   assert.equal([vocabulary![0], vocabulary![12], vocabulary!.length], ['moneya', 'chessa', 18]);
 });
 
+test('warm start: a few documents do not replace the classifiers of medlda', async () => {
+  const warmStart = join(folder, 'queues');
+  const texts = (name: string, count: number, isRight: boolean) =>
+    put(name, count + 1, (i) => {
+      const words = Array.from({ length: 15 }, () => 'xy'[i % 2]! + 'abcdef'[prng.below(6)]!);
+      return i === 0 ? 'label,text' : `${(i + Number(isRight)) % 2},${words.join(' ')}`;
+    });
+  const job = { options: { 'n-components': 4 }, maxIter: 15, out: warmStart };
+  const data = texts('queues.csv', 100, true);
+  await trainOn('medlda', { ...job, data });
+  const batch = texts('mislabelled.csv', 4, false);
+  const { test: scores } = await trainOn('medlda', { ...job, data: batch, test: data, warmStart });
+  assert.is(scores?.metrics['accuracy'], 1);
+});
+
 async function refused(model: string, job: Parameters<typeof trainOn>[1]): Promise<string> {
   const error = await trainOn(model, job).then(
     () => ({ code: 'none', message: 'trained' }),

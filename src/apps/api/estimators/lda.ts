@@ -231,7 +231,7 @@ async function fitLda(
   const fit = earlier ? own : inheritOptions(own, lda);
   const { stopWords, minDf, maxDf, minLength, phrases } = fit;
   const options = resolveModelOptions(lda, fit);
-  const keepsRawWords = earlier ? 'keepsRawWords' in earlier : undefined;
+  const keepsRawWords = earlier ? earlier.keepsRawWords : undefined;
   const words = { stopWords, minDf, maxDf, minLength, phrases, keepsRawWords };
   return withExitStack(async (exits) => {
     const session = await takeSession(exits, 'fit', fit);

@@ -1,7 +1,7 @@
 // Warm start of medlda: the topics as in ../shared/warm-start.ts, and the class weights. New classes begin with
-// weights of 0, and absent ones keep theirs.
+// weights of 0, and absent ones keep theirs. A batch of new documents changes the weights by its share of all tokens.
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
-import { findTensor } from '../../core/warm-start/axes.ts';
+import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
 import { growTensor } from '../../core/warm-start/extend-model.ts';
 import { keepAbsentClasses } from '../../core/warm-start/keep-absent.ts';
 import { countClassRows } from '../../core/prepare/label-values.ts';
@@ -40,6 +40,12 @@ export async function prepareWarmStart(
       keepAbsentClasses(arena, update, { rows, savedClassCount, axes });
       if (!topics.isPrior) return trained;
       const { samples, tokens } = trained.facts;
+      // The weights were fitted to the batch alone. A new class needs all of them, to be told from the others.
+      if (data.classes.length === saved.classes.length) {
+        const [share, before] = [tokens / (tokens + saved.tokens), viewFloats(arena, weights)];
+        const after = viewFloats(arena, findTensor(trained, 'class_weights')!);
+        after.set(before.map((weight, i) => weight + share * (after[i]! - weight)));
+      }
       const words = addSavedCounts(arena, { from, tensors: trained.tensors }, 'word');
       const tensors = addSavedCounts(
         arena,
