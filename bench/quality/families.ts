@@ -7,7 +7,7 @@ import { updates } from './families/updates.ts';
 import type { Family } from './family.ts';
 
 export const families: Readonly<Record<string, Family>> = {
-  mf: recommendFamily,
+  recommend: recommendFamily,
   lda: createPlantedFamily(drawLda),
   medlda: createPlantedFamily(drawMedlda),
   fm: createPlantedFamily(drawFm),

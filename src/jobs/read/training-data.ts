@@ -23,6 +23,7 @@ import { explainOrigin } from '../../models/core/prepare/origin.ts';
 import { addTimes, findDroppedColumn } from '../evaluate/row-times.ts';
 import { countInitialPartitions } from './load-partitions.ts';
 import { hasUserCode, isProgramPath } from '../../base/program-path.ts';
+import { numberPairRows } from './row-numbers.ts';
 import { numberRows } from '../../engine/dataset/rows/row-values.ts';
 
 export type Trainable = LooseModel &
@@ -157,7 +158,11 @@ export async function readTrainingData(
         : readContext;
       return {
         ...both,
-        data: await addJobTimes(readContext, both.data, job),
+        data: await addJobTimes(
+          readContext,
+          await numberPairRows(readContext, both.data, job),
+          job,
+        ),
         validation: await readValidation(validationContext, job.options, both.data),
       };
     },

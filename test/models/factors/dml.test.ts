@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, MetricLearning, load, type MetricLearningOptions } from '../../../src/index.ts';
+import {
+  close,
+  MetricLearning,
+  load,
+  train,
+  type MetricLearningOptions,
+} from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { evaluateModel } from '../../../src/models/core/evaluate/evaluate.ts';
 import { dml } from '../../../src/models/factors/dml/model.ts';
@@ -80,6 +86,19 @@ test('pairs name the rows of the data, also after rows that are skipped', async 
     call([...used.keys()]),
   );
   assert.is(await fitRows(rows, call(used, '3 0\n')), expected);
+  const data = write(
+    'rows.csv',
+    ['a,b,c,kind', ...rows.map((row) => Object.values(row).join())].join('\n'),
+  );
+  const { objective } = await train({
+    model: 'dml',
+    data,
+    label: 'kind',
+    threads,
+    table,
+    options: call(used, '4 0\n'),
+  });
+  assert.ok(Math.abs(objective / expected - 1) < 1e-4, `${objective}, expected ${expected}`);
 });
 
 test('the learned metric is no worse than Euclidean distance on multimodal classes', async () => {
