@@ -43,7 +43,7 @@ const keyJobs = [true, false].map((isDropped): Job => ({
   size: 200,
   async run(context) {
     const { P, size, time } = context;
-    const rows = createRows('rows', size, 'label').map((row, i) => ({
+    const rows = createRows('rows', size, 'label').map((row, i): Row => ({
       cart: { [`sku${i}`]: 1, [`sku${(7 * i) % size}`]: 2 },
       ...row,
     }));

@@ -21,7 +21,7 @@ export const parseBoolean = (text: string): number =>
 function listSpellings(category: string): readonly string[] {
   // A CSV file has a list of strings as {a,b} or ["a", "b"].
   if (/^[[{].+[\]}]$/.test(category)) return [splitChoices(category, ',').join(' ') || category];
-  const short = /^-?\d+\.\d*0$/.test(category) ? category.replace(/\.?0+$/, '') : category;
+  const short = /^-?\d+\.\d*0$/.test(category) ? category.replace(/\.?(?<!0)0+$/, '') : category;
   return [TRUE, FALSE].find((texts) => texts.includes(short)) ?? [short];
 }
 
