@@ -12,6 +12,10 @@ export const wideTilesVariable = 'PERPETUUM_WIDE_TILES';
 export const readWideTilesSetting = (): string | undefined =>
   process.env[wideTilesVariable] || undefined;
 
+/** For this process, and those that it starts. */
+export const writeWideTilesSetting = (setting: string): void =>
+  void (process.env[wideTilesVariable] = setting);
+
 export const getNodeVersion = () => Number.parseInt(process.versions.node);
 
 /** Earlier versions accept the flag, but gain nothing from it. */

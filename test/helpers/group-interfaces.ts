@@ -141,7 +141,6 @@ export const interfaces: readonly GroupInterface[] = [
       'src/jobs/save/model-saver.ts',
       'src/jobs/custom/custom-model.ts',
       'src/jobs/custom/user-program.ts',
-      'src/jobs/host/dense.ts',
       'src/jobs/host/small.ts',
       'src/jobs/host/inline-host.ts',
       'src/jobs/evaluate/holdout-types.ts',

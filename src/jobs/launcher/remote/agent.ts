@@ -6,7 +6,7 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { attempt } from '../../../base/attempt.ts';
 import { limits } from '../../../base/limits.ts';
-import { listRevectorizerFlags, wideTilesVariable } from '../../../base/revectorizer.ts';
+import { listRevectorizerFlags, writeWideTilesSetting } from '../../../base/revectorizer.ts';
 import type { FromHost } from '../channel.ts';
 import { hostFlags } from '../fork-host.ts';
 import { keepFolderFresh } from '../../../base/stale-folders.ts';
@@ -40,7 +40,7 @@ function startHost(
     const text = `the folder ${cwd} does not exist here: relative paths are resolved against ${directory}`;
     send({ kind: 'note', text });
   }
-  if (wideTiles) process.env[wideTilesVariable] = wideTiles;
+  if (wideTiles) writeWideTilesSetting(wideTiles);
   const host = fork(join(folder, 'build/dist', entry), [folder], {
     // An explicit `execArgv`, so that the child does not inherit this process's `-e` program.
     cwd: directory,
