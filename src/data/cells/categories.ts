@@ -20,7 +20,12 @@ export const parseBoolean = (text: string): number =>
 /** Spellings of a category's value, apart from those with a zero fraction. The first is that of a JavaScript number. */
 function listSpellings(category: string): readonly string[] {
   // A CSV file has a list of strings as {a,b} or ["a", "b"].
-  if (/^[[{].+[\]}]$/.test(category)) return [splitChoices(category, ',').join(' ') || category];
+  // Earlier releases quoted the 64-bit integers in nested lists.
+  if (/^[[{].+[\]}]$/.test(category))
+    return [
+      splitChoices(category, ',').join(' ') || category,
+      category.replace(/"(-?\d{1,15})"(?!:)/g, '$1'),
+    ];
   const short = /^-?\d+\.\d*0$/.test(category) ? category.replace(/\.?(?<!0)0+$/, '') : category;
   return [TRUE, FALSE].find((texts) => texts.includes(short)) ?? [short];
 }

@@ -9,7 +9,16 @@ const EARLY = { repeats: 20, sameLength: 10_000 } as const;
 const ITEMS_MAX = 1_000_000;
 
 const isId = (item: unknown) =>
-  typeof item === 'bigint' ? item >= 0 : Number.isInteger(item) && (item as number) >= 0;
+  typeof item === 'bigint' || typeof item === 'string'
+    ? Number(item) >= 0
+    : Number.isInteger(item) && (item as number) >= 0;
+
+const isIntegerText = (item: unknown) =>
+  typeof item === 'string' && /^(0|-?[1-9]\d{0,14})$/.test(item);
+
+/** True for integers as strings, which is how `pg` returns an int8[]. */
+export const areIntegerTexts = (list: ArrayLike<unknown>): boolean =>
+  Array.prototype.every.call(list, (item) => item === null || isIntegerText(item));
 
 /** True for [3, 17], {3,17} and []. */
 export const isIdListText = (text: string): boolean =>
@@ -21,10 +30,17 @@ export class TagDetector {
   readonly #distinct = new Set<unknown>();
   readonly #counts = { calls: 0, lists: 0, items: 0, repeats: 0 };
   #isVector = false;
+  /** Whether it has seen integers as strings, and other strings. A column with both has tags. */
+  hasIntegerTexts = false;
+  #hasWords = false;
 
   /** Adds a list that occurs in `rows` rows. Returns false once the lists cannot be tags. */
   add(list: ArrayLike<unknown>, rows = 1): boolean {
-    if (this.#isVector || list.length === 0) return !this.#isVector;
+    if (Array.isArray(list) && list.some((item) => typeof item === 'string')) {
+      if (!areIntegerTexts(list)) return (this.#hasWords = true);
+      this.hasIntegerTexts = true;
+    }
+    if (this.#isVector || list.length === 0) return !this.#isVector || this.hasIntegerTexts;
     const [items, counts] = [Array.from(list), this.#counts];
     counts.calls += 1;
     counts.lists += rows;
@@ -38,10 +54,11 @@ export class TagDetector {
       !items.every(isId) ||
       (counts.calls >= EARLY.repeats && 2 * counts.repeats > counts.lists) ||
       (counts.calls >= EARLY.sameLength && this.#lengths.size === 1);
-    return !this.#isVector;
+    return !this.#isVector || this.hasIntegerTexts;
   }
 
   get hasTags(): boolean {
+    if (this.hasIntegerTexts && this.#hasWords) return true;
     const { lists, items, repeats } = this.#counts;
     return (
       !this.#isVector &&

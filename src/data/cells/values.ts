@@ -10,7 +10,7 @@
 //     {"$numberInt": "5"}                         as in a file: extended-json.ts
 //     array, typed array, Set                     a list
 //     any other object, Map                       a record, whose fields are columns: records.ts
-import { isDate, readTypeTag } from '../../base/built-ins.ts';
+import { isDate, isSet, readTypeTag } from '../../base/built-ins.ts';
 import { configError, type SystemError } from '../../base/errors.ts';
 import { decodeNumber, unwrapValue, type Fields } from './extended-json.ts';
 import { isSparkVector, requireSparkVector, TAG_SEPARATOR } from './lists.ts';
@@ -143,12 +143,16 @@ export function classifyNested(
   return { kind: items.every(isVectorItem) ? 'vector' : 'list', items };
 }
 
+/** A value inside a list as a JSON file has it, where an integer of 16 or more digits is a text. */
+function toJsonValue(_: string, value: unknown): unknown {
+  if (typeof value === 'bigint') return Math.abs(Number(value)) < 1e15 ? Number(value) : `${value}`;
+  return ArrayBuffer.isView(value) || isSet(value) ? Array.from(value as List) : value;
+}
+
 /** Converted items as one cell. `between` joins a list of strings; any other list is joined by spaces. */
 export function formatList(items: readonly unknown[], between: string = TAG_SEPARATOR): string {
   const isText = (item: unknown) => typeof item === 'string';
-  const replaceBigInt = (_: string, value: unknown) =>
-    typeof value === 'bigint' ? `${value}` : value;
-  const texts = items.map((item) => (isText(item) ? item : JSON.stringify(item, replaceBigInt)));
+  const texts = items.map((item) => (isText(item) ? item : JSON.stringify(item, toJsonValue)));
   return texts.join(between === TAG_SEPARATOR && !items.every(isText) ? ' ' : between);
 }
 

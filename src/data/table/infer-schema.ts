@@ -259,7 +259,10 @@ export async function applySchema(
       ? await extendSchema(session, probes, saved, { ...options, codes })
       : saved;
   const matched = matchSchema(first, schema);
-  const profileOptions = { asTexts: [], ...chooseTextLimits(schema), codes };
+  // A list of one integer looks like a number.
+  const choices = matched.fields.filter((_, i) => schema.features[i]?.part?.of === 'choice');
+  const asTexts = [...new Set(choices)].filter((field) => field >= 0);
+  const profileOptions = { asTexts, ...chooseTextLimits(schema), codes };
   const profiled = await profileDataRows(session, probes, profileOptions);
   const { columns } = profiled;
   const locale = inferLocale(columns, table, asCsvShape(first), schema);

@@ -3,7 +3,7 @@ import { foldName } from '../../../data/table/names.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { nameTagColumn, TagDetector } from '../../../data/cells/integer-tags.ts';
+import { areIntegerTexts, nameTagColumn, TagDetector } from '../../../data/cells/integer-tags.ts';
 import { listParentNames, toVectorName, isVectorText } from '../../../data/cells/lists.ts';
 import {
   expandVector,
@@ -40,6 +40,8 @@ export type Field = {
   members: Members | undefined;
   /** Whether it has a column for each number of a vector. In training, its first string decides that for strings. */
   isVector: boolean | undefined;
+  /** True once it has held a list that is no vector. */
+  hasWords: boolean;
 };
 
 /** `order`: the keys of the previous object. Most rows repeat it, which saves the lookup in `byKey`. */
@@ -120,6 +122,7 @@ export class BatchBuilder {
         column: undefined,
         members: undefined,
         isVector: this.#rules.isVector(name),
+        hasWords: false,
       };
       byKey.set(key, field);
       if (!field.isRead) this.declareColumn(name);
@@ -159,13 +162,19 @@ export class BatchBuilder {
     field.members ??= createMembers(`${field.name}.`);
     const nested = classifyNested(value, field, () => this.#formatPath(field));
     if (nested.kind === 'record') this.#putRecord(field.members, toRecord(nested.members));
-    else if (
-      nested.items.length > 0 &&
-      (this.#rules.isVector(field.name) ?? nested.kind === 'vector')
-    )
-      this.#putVector(field, nested.items);
-    else this.#putList(field, nested.items);
+    else this.#putItems(field, nested.items, nested.kind === 'vector');
     parents.pop();
+  }
+
+  /** Integers as strings are numbers, unless the field has other strings too. */
+  #putItems(field: Field, items: List, areNumbers: boolean): void {
+    if (items.length === 0) return this.#putList(field, items);
+    const mayBeVector = areNumbers || (!field.hasWords && areIntegerTexts(items));
+    if (this.#rules.isVector(field.name) ?? mayBeVector) return this.#putVector(field, items);
+    const isUndecided = this.#lists.get(field.name)?.detector.hasIntegerTexts;
+    if (isUndecided && Array.from(items).every(isCell)) return this.#putTags(field, items);
+    field.hasWords = true;
+    this.#putList(field, items);
   }
 
   #putList(field: Field, items: List): void {

@@ -5,7 +5,12 @@ import type { Cell } from './cells.ts';
 import { createColumnMerger, type MergedColumns, type RecordVisitor } from './columns.ts';
 import type { LoadNote, OpenTask } from '../../tasks.ts';
 import type { Fields } from '../../cells/extended-json.ts';
-import { nameTagColumn, selectListCells, TagDetector } from '../../cells/integer-tags.ts';
+import {
+  areIntegerTexts,
+  nameTagColumn,
+  selectListCells,
+  TagDetector,
+} from '../../cells/integer-tags.ts';
 import type { KeySelection } from '../../cells/sparse-keys.ts';
 import { classifyNested, formatList, formatListCell } from '../../cells/values.ts';
 import { msg } from '../../../base/message.ts';
@@ -63,7 +68,12 @@ export function flattenValue(
     name === '' ? { keepsWrappers: true } : rules,
     () => `"${name}"`,
   );
-  if (nested.kind === 'list') return put(name, formatList([...nested.items], rules.between));
+  if (nested.kind === 'list') {
+    const items = [...nested.items];
+    const isTable = rules.between === undefined && items.some((item) => typeof item === 'string');
+    if (!isTable || rules.isListCell?.(name, items) || !areIntegerTexts(items))
+      return put(name, formatList(items, rules.between));
+  }
   if (nested.kind === 'vector' && rules.isListCell?.(name, nested.items))
     return put(name, formatListCell([...nested.items]) || null);
   const members = Object.entries(nested.kind === 'record' ? nested.members : nested.items);
