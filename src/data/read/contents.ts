@@ -24,7 +24,7 @@ export type TableBatch = {
   readonly rows: number;
   openValues(field: number): (row: number) => Value;
   /** For a dense table: some rows of a field, as the file has them. */
-  readonly takeCells?: (field: number, rows: Int32Array) => Column;
+  readonly takeCells?: (field: number, rows: Int32Array, isExact?: boolean) => Column;
   /** For a sparse table: the nonzero features, by field. */
   readonly entries?: {
     readonly rowStart: Int32Array;

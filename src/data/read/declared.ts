@@ -113,13 +113,13 @@ function openSpan(
           ? null
           : castNumber(read(first + row), type);
     },
-    takeCells(field, selected) {
+    takeCells(field, selected, isExact) {
       const { parsedAt } = fields[field]!;
       const shift = (first: number) =>
         first === 0 ? selected : selected.map((row) => first + row);
       return parsedAt === undefined
         ? takeRows(declared!.columns[field]!, shift(declared!.first))
-        : parsed!.takeCells!(parsedAt, shift(parsed!.first));
+        : parsed!.takeCells!(parsedAt, shift(parsed!.first), isExact);
     },
   };
 }

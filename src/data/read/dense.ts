@@ -27,6 +27,7 @@ import {
   type TableContents,
 } from './contents.ts';
 import {
+  addUlps,
   createValueReader,
   exceedsSafeIntegers,
   inferValueType,
@@ -104,7 +105,14 @@ function* openBatches(
         missing,
         ulps: (columns[fields.length + field] as NumberColumn).values,
       }),
-    takeCells: (field, selected) => takeRows(columns[field]!, selected),
+    takeCells(field, selected, isExact) {
+      const column = takeRows(columns[field]!, selected);
+      const ulps = (columns[fields.length + field] as NumberColumn).values;
+      const numbers = column.type === 'strings' ? column.numbers : column.values;
+      if (isExact && ulps.length > 0)
+        selected.forEach((row, i) => (numbers![i] = addUlps(numbers![i]!, ulps[row])));
+      return column;
+    },
   });
   return { types, files: packed.map(({ length }) => batches.splice(0, length).map(open)) };
 }

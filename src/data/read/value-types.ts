@@ -136,7 +136,7 @@ export function* refineNumberType(
 const float = new Float64Array(1);
 const floatBits = new BigInt64Array(float.buffer);
 
-function addUlps(value: number, ulps: number | undefined): number {
+export function addUlps(value: number, ulps: number | undefined): number {
   if (!ulps) return value;
   float[0] = value;
   floatBits[0]! += BigInt(ulps);

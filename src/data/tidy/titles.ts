@@ -1,4 +1,5 @@
 // Finds the titles above a table: lines with too few cells, or with one cell that a spreadsheet has padded.
+import { isInfinite } from '../cells/parser.ts';
 import { findNumericColumns, isFilled, isText } from '../probe/cells.ts';
 import { inferHeader } from '../probe/header.ts';
 import type { SplitLine } from '../probe/table-lines.ts';
@@ -35,7 +36,7 @@ export function countTitles(rows: readonly SplitLine[], width: number, header?: 
   const numeric = findNumericColumns(table, width);
   const isTitle = (row: SplitLine, i: number) =>
     !isWide(row) ||
-    numeric.some((at) => isText(row.cells[at]!)) ||
+    numeric.some((at) => isText(row.cells[at]!) && !isInfinite(row.cells[at]!)) ||
     (i > 0 && row.cells.every((cell) => cell === '')) ||
     rows[i + 1]!.line.at > row.line.next;
   return rows.slice(0, first).findLastIndex(isTitle) + 1;

@@ -6,8 +6,8 @@ import type { Convention } from '../../../data/read/contents.ts';
 export type ChunkColumn = {
   /** The value in a row, as a row object would hold it. */
   readonly read: (row: number) => unknown;
-  /** For a column that is typed already: its rows from `first` to before `last`. */
-  readonly slice?: (first: number, last: number) => Column;
+  /** For a column that is typed already: its rows from `first` to before `last`. `isExact`: see `FieldRules`. */
+  readonly slice?: (first: number, last: number, isExact?: boolean) => Column;
   /** True if `slice` has a file's spelling of the values, which labels keep as the names of their classes. */
   readonly isVerbatim?: boolean;
   /** How `slice` spells numbers or dates. A model with another convention gets the values of `read`. */

@@ -212,7 +212,7 @@ class Collector {
       if (cells < limits.batchCells && row < rows - 1) return this.#paceTo(cells);
       const columns = typed.map(({ field, slice }): NamedColumn => [
         field.name,
-        slice!(first, row + 1),
+        slice!(first, row + 1, this.#options.rules.isExact),
       ]);
       first = row + 1;
       return this.flush(columns);

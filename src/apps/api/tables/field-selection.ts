@@ -1,5 +1,6 @@
 // Decides from its name whether a field of a row is read, and how. Other fields may hold anything, and their getters
 // never run.
+import { hasThresholds } from '../../../data/cells/thresholds.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import {
   listRowColumnNames,
@@ -110,6 +111,8 @@ export type FieldRules = {
   readonly isVector: (name: string) => boolean | undefined;
   /** True if the model parses the field's texts by another convention. */
   readonly misreads?: (name: string, convention: Convention) => boolean;
+  /** True if the last bits of a file's long numbers must be corrected, as the model's thresholds may tell them apart. */
+  readonly isExact?: boolean;
   readonly refusesLists: (name: string) => boolean;
   /** True if Extended JSON and Spark's vectors are nested objects, because columns are named so: `size.$numberInt`. */
   readonly keepsWrappers: (name: string) => boolean;
@@ -142,6 +145,7 @@ function createModelRules(schema: Schema): FieldRules {
     ]),
   );
   return {
+    isExact: hasThresholds(schema),
     misreads(name, { decimal, dayFirst }) {
       const form = forms.get(foldName(name));
       return decimal

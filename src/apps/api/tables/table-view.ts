@@ -68,7 +68,7 @@ class TableView implements DataTable {
       return {
         read: (row) => read(rows[row]!),
         ...(takeCells && {
-          slice: (first, last) => takeCells(field, rows.subarray(first, last)),
+          slice: (first, last, isExact) => takeCells(field, rows.subarray(first, last), isExact),
           isVerbatim: true,
           convention: this.#contents.conventions?.[field],
         }),

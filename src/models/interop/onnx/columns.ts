@@ -82,11 +82,18 @@ const encodeCategoryIndex = (
   { name, categories }: CategoryColumn | CodeColumn,
   more: readonly string[] = [],
 ): string => {
-  const keys = [...categories, ...more];
+  // A runtime compares bytes, and this library takes an accent in either form. A reader keeps the last name of an index.
+  const decomposed = categories.flatMap((text, i) =>
+    text.normalize('NFD') === text ? [] : [[text.normalize('NFD'), i] as const],
+  );
+  const keys = new Map([
+    ...decomposed,
+    ...[...categories, ...more].map((text, i) => [text, i] as const),
+  ]);
   return node('LabelEncoder', [name], {
     attributes: {
-      keys_strings: keys,
-      values_floats: Float32Array.from(keys, (_, i) => Math.min(i, categories.length) + 1),
+      keys_strings: [...keys.keys()],
+      values_floats: Float32Array.from(keys.values(), (i) => Math.min(i, categories.length) + 1),
     },
   });
 };

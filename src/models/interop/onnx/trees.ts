@@ -173,8 +173,10 @@ export function sumTrees(
   const nodes = plain.map((entry) => {
     const { mode, column, value } = entry;
     if (mode === 'LEAF') return entry;
-    const restored = restorers.get(column)?.(value) ?? value;
-    return { ...entry, value: restored + shifts[column]! };
+    const restore = mode === 'BRANCH_LEQ' ? restorers.get(column) : undefined;
+    const restored = restore ? restore(value) : value;
+    // A shifted column has integers, and a fraction of its threshold might be rounded up.
+    return { ...entry, value: shifts[column] ? Math.floor(restored) + firstCode : restored };
   });
   const thresholds = nodes.map(({ value }) => value);
   const leafWeights = trees.flatMap((source, tree) => listLeafWeights(source, tree, outputs));

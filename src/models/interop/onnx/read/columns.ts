@@ -117,6 +117,26 @@ export function soleSource({ terms }: Column): readonly [Source, number] | undef
   return terms.size === 1 ? [...terms][0] : undefined;
 }
 
+/** A scaled column whose center lies this many units from 0 would lose digits if the center went into an intercept. */
+const FAR_CENTER = 64;
+const centered = new WeakMap<Column, Column>();
+
+/** For sums and distances: the same column, with a far center as the offset of its source. */
+export function takeFarCenter(column: Column): Column {
+  const [source, weight = 1] = soleSource(column) ?? [];
+  const isFar = Math.abs(column.intercept) >= FAR_CENTER;
+  if (!isFar || source?.kind !== 'number' || source.offset !== undefined) return column;
+  if (!centered.has(column)) {
+    const offset = -column.intercept / weight;
+    const fill = source.fill !== undefined && { fill: source.fill - offset };
+    centered.set(column, {
+      intercept: 0,
+      terms: new Map([[{ ...source, offset, ...fill }, weight]]),
+    });
+  }
+  return centered.get(column)!;
+}
+
 /** True if one column is the negative of the other, up to rounding. */
 export function areOpposite([a, b]: readonly Column[]): boolean {
   if (a === undefined || b === undefined) return false;

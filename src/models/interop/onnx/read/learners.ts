@@ -1,5 +1,5 @@
 // Operators that are whole models: linear models and trees.
-import { zero, weightedSum, type Column, type Source } from './columns.ts';
+import { takeFarCenter, zero, weightedSum, type Column, type Source } from './columns.ts';
 import { readPreciseNumbers, readOnnxTrees, readTreeEnsemble } from './ensemble.ts';
 import type { Operation } from './file.ts';
 import {
@@ -35,7 +35,7 @@ function classifierOutputs(
 /** Scores of linear models from the operator's list of weights. */
 function readLinearScores(value: Value | undefined, operation: Operation): readonly Column[] {
   const { attributes } = operation;
-  const all = expectColumns(value, operation);
+  const all = expectColumns(value, operation).map(takeFarCenter);
   const [weights, intercepts] = [
     attributes.numbers('coefficients'),
     attributes.numbers('intercepts'),

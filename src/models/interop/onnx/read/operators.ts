@@ -5,6 +5,7 @@ import {
   sourceColumn,
   zero,
   soleSource,
+  takeFarCenter,
   weightedSum,
   widenIntegers,
   type Column,
@@ -177,7 +178,7 @@ const product: OperatorReader = ([rows, matrix, start], operation) => {
   const { attributes } = operation;
   if (!isNumericConstant(matrix) || (attributes.number('transA') ?? 0) !== 0)
     return throwUnsupported(operation);
-  const all = expectColumns(rows, operation);
+  const all = expectColumns(rows, operation).map(takeFarCenter);
   const isTransposed = attributes.number('transB') === 1;
   const [height = all.length, width = 1] = isTransposed ? matrix.shape.toReversed() : matrix.shape;
   if (height !== all.length) return throwUnsupported(operation, 'has a matrix for other columns');
@@ -232,7 +233,7 @@ const normalizer: OperatorReader = ([value], operation) => {
 
 const squares: OperatorReader = ([value], operation) => {
   if (value?.kind !== 'apart') {
-    const of = expectColumns(value, operation);
+    const of = expectColumns(value, operation).map(takeFarCenter);
     return columns([sourceColumn({ kind: 'squares', columns: of })]);
   }
   // Expand each squared distance into a weighted sum of sources: Σ (x − c)² = Σ x² − 2 Σ c x + Σ c²
