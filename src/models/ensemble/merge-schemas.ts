@@ -96,7 +96,10 @@ function mergeFeature(uses: readonly MemberFeature[]): FeatureColumn {
       `the column "${name}" has too many digits to serve both imported trees and other members: subtract ${offset} from it`,
     );
   const optional = omitUndefined({
-    ...{ offset, last, strays, form: mergeForms(uses) },
+    offset,
+    last,
+    strays,
+    form: mergeForms(uses),
     thresholds: lists.length > 0 && offset === undefined ? thresholds : undefined,
   });
   return { kind: kind as NumberColumn['kind'], ...base, ...optional };

@@ -37,7 +37,8 @@ function listCategoryNames({ schema }: Metadata): ReadonlyMap<number, CategoryNa
  */
 function narrowThreshold(threshold: number): number {
   const decimal = Number(threshold.toPrecision(7));
-  if (!(Math.abs(decimal / threshold - 1) < 2 ** -40)) return Math.max(threshold, -f32Max);
+  const isDecimal = Math.fround(decimal) !== 0 && Math.abs(decimal / threshold - 1) < 2 ** -40;
+  if (!isDecimal) return Math.max(threshold, -f32Max);
   return decimal <= threshold ? Math.fround(decimal) : nextFloat(decimal, -1);
 }
 

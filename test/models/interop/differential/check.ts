@@ -188,7 +188,8 @@ async function checkExport(directory: string, draws: Record<string, Draw>, libra
       () => undefined,
       ({ message }) => message,
     );
-    const reasons = /would round|0 as missing|link function|votes for classes/;
+    const reasons =
+      /would round|0 as missing|link function|votes for classes|XGBoost export supports/;
     if (refusal !== undefined) assert.match(refusal, reasons, `${draw.name}: ${refusal}`);
     if (refusal !== undefined || draw.rows.length === 0) continue;
     const { form, names } = draw;

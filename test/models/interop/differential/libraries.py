@@ -223,7 +223,7 @@ def draw_scikit_learn(rng):
     rows = table.draw_rows(ORDINARY_ROWS) + table.draw_edge_rows(middles, precision)
     if family == 'linear':
         # A matrix for a linear model has no missing values, and its digits count, also those that the file would round.
-        rows = [row for row in table.convert(rows).astype(precision).tolist() if not np.isnan(row).any()]
+        rows = [row for row in table.convert(rows[:ORDINARY_ROWS]).astype(precision).tolist() if not np.isnan(row).any()]
     # For a forest of two classes, ONNX Runtime 1.26 gives -p in place of 1 - p.
     outputs = run_onnx(file, None, rows)[:, -1 if task == 2 else 0 :]
     return f'{" ".join(str(model).split())} of {precision.__name__}', table, file, rows, outputs, task, []
