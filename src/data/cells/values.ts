@@ -146,7 +146,7 @@ export function classifyNested(
 /** A value inside a list as a JSON file has it, where an integer of 16 or more digits is a text. */
 function toJsonValue(_: string, value: unknown): unknown {
   if (typeof value === 'bigint') return Math.abs(Number(value)) < 1e15 ? Number(value) : `${value}`;
-  return ArrayBuffer.isView(value) || isSet(value) ? Array.from(value as List) : value;
+  return ArrayBuffer.isView(value) || isSet(value) ? Array.from(value as Iterable<unknown>) : value;
 }
 
 /** Converted items as one cell. `between` joins a list of strings; any other list is joined by spaces. */
