@@ -13,7 +13,9 @@ export function drawTypicalRows({
   least,
   ...seen
 }: FeatureStats): readonly TypicalRow[] {
-  const classes = seen.classes?.filter(({ share }) => share > 0) ?? [{ share: 1, means }];
+  const present = seen.classes?.filter(({ share }) => share > 0) ?? [];
+  // The statistics of an imported model come from the rows to explain, which may have no labels.
+  const classes = present.length > 0 ? present : [{ share: 1, means }];
   const all = classes.reduce((sum, { share }) => sum + share, 0);
   const between = (column: number) =>
     classes.reduce(

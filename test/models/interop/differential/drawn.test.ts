@@ -14,7 +14,7 @@ import { findPythons, formatJson, startLibraries } from './libraries.ts';
 test.after(close);
 
 const fixtures = join(packageFolder, 'test/testdata/foreign-models.json.gz');
-const recordedSeeds = [2, 5, 10, 14, 25, 26, 27, 30];
+const recordedSeeds = [2, 5, 10, 14, 25, 26, 27, 30, 700_097];
 
 const readFixtures = (): Draw[] => JSON.parse(gunzipSync(readFileSync(fixtures)).toString());
 
