@@ -383,14 +383,16 @@ async function readFiles(
       ...(await readProbed(session, probes, options)),
       ...(legacyTypes && { legacyTypes }),
     };
-    await checkLoadedRows(
+    checkLoadedRows(
       session,
       paths[0]!,
       ratings.rowCounts,
       sumBy(ratings.blocks, ({ count }) => count),
     );
     if (!isSharded(session)) return ratings;
-    const countsByHost = await session.comm.allGather(ratings.blocks.map(({ count }) => count));
+    const countsByHost: (readonly number[])[] = [];
+    const counts = ratings.blocks.map(({ count }) => count);
+    session.gatherAtEnd(counts, (all) => countsByHost.push(...all));
     return { ...ratings, countsByHost };
   });
 }

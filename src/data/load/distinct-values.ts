@@ -6,6 +6,7 @@
 // The hosts' shares follow each other in rank order. So the result is in order of first appearance, as on a single host.
 import { allReduceSums } from '../../base/collective.ts';
 import { concatArrays } from '../../base/concat.ts';
+import { limits } from '../../base/limits.ts';
 import { findIndices, lowerBound, sumBy } from '../../base/lists.ts';
 import {
   bucketValues,
@@ -102,18 +103,37 @@ function interleaveShards(shards: readonly Shard[]): ValueList {
   return createSelector(all)(order);
 }
 
+const mergeShard = (session: Session, messages: readonly Message[]): Promise<Shard> =>
+  mergeMessages(
+    session,
+    concatMessages(messages),
+    messages.map(({ size }) => size),
+  );
+
 /** The values that this host owns, merged from those of all hosts. No message is kept while it waits. */
 const reduceScatterValues = (session: Session, local: ValueList): Promise<Shard> =>
   exchangeValues(session, partitionValues(local, session.world.size)).then((messages) =>
-    mergeMessages(
-      session,
-      concatMessages(messages),
-      messages.map(({ size }) => size),
-    ),
+    mergeShard(session, messages),
   );
+
+/** A short list is sent whole. If both are, each host merges both shards, which saves a round. */
+async function allReducePair(session: Session, local: ValueList): Promise<ValueList> {
+  const [parts, isShort] = [partitionValues(local, 2), local.lines.length <= limits.wireBytes];
+  const select = (to: number) =>
+    parts.map((part, owner) => (isShort || owner === to ? part : null));
+  const received = await exchangeValues(session, [select(0), select(1)]);
+  const merge = (owner: number) =>
+    mergeShard(
+      session,
+      received.map((host) => host[owner]!),
+    );
+  if (!received.flat().includes(null)) return interleaveShards([await merge(0), await merge(1)]);
+  return interleaveShards(await session.comm.allGather(await merge(session.world.rank)));
+}
 
 /** The union of the hosts' lists of distinct values. All hosts must call this. */
 export async function allReduceValues(session: Session, local: ValueList): Promise<ValueList> {
+  if (session.world.size === 2) return allReducePair(session, local);
   return interleaveShards(await session.comm.allGather(await reduceScatterValues(session, local)));
 }
 

@@ -134,10 +134,10 @@ export async function mergeShardedPairs(
     capacity: spill?.budgetBytes,
     range: ranges[world.rank]!,
   });
-  const isRefused = (await comm.allGather(result === 'refused')).includes(true);
-  if (isRefused || result === 'refused') return 'refused';
+  if (result === 'refused') return comm.allGather(null).then(() => 'refused');
   const { counts, marks, ...totals } = result;
-  const all = await comm.allGather(totals);
+  const all = (await comm.allGather<typeof totals | null>(totals)).filter((host) => host !== null);
+  if (all.length < world.size) return 'refused';
   const users = sumBy(all, ({ ratedUsers }) => ratedUsers);
   const seen = { users, items: await countMarkedItems(session, marks, data.items) };
   if (!all.some(({ isChanged }) => isChanged)) return { seen };
