@@ -2,55 +2,57 @@
 // every gain. `npm run bench -- --only growth --jobs NAME --round-trip 50 --rows 32` prints them.
 import type { HostCounts } from './host-traffic.ts';
 
-/** The start includes reading a test file, but not joining. A clock is the mean of the main program. */
-type Bounds = readonly [start: number, clockOnTwoHosts: number, clock: number, end: number];
+/** The start includes reading a test file, but not joining. A clock is the mean of the main program, rounded up. */
+type Bounds = readonly [start: number, clock: number, end: number];
 
-const bounds: Readonly<Record<string, Bounds>> = {
-  loader: [16, 1.3, 1.5, 6.5],
-  'loader-categories': [25, 1.3, 1.5, 6.5],
-  'loader-strings': [22, 1.3, 1.5, 6.5],
-  holdout: [13.5, 1.3, 1.5, 57],
-  logistic: [15, 1.1, 1.4, 6.5],
-  'logistic-sparse': [12, 1.1, 1.3, 6.5],
-  mlr: [15, 1.1, 1.4, 6.5],
-  'mlr-sgd': [15, 0.5, 1.5, 6.5],
-  'mlr-sparse': [11.5, 1, 1.5, 10.5],
-  'mlr-ssp': [15, 0.5, 1.3, 6.5],
-  lasso: [14.5, 1.1, 1.5, 11.5],
-  'elastic-net': [15.5, 1.1, 1.4, 11.5],
-  svm: [15, 1.1, 1.4, 6.5],
-  svr: [15.5, 1.1, 1.4, 11.5],
-  boosting: [13, 2.1, 3.4, 6.5],
-  'random-forest': [13, 2.1, 2.1, 6.5],
-  'extra-trees': [13, 2.1, 2.1, 6.5],
-  'decision-tree': [13, 1.3, 1.5, 6.5],
-  'isolation-forest': [7, 1.5, 1.5, 0.5],
-  'naive-bayes': [12, 1.3, 1.8, 6.5],
-  kmeans: [8.5, 1.1, 1.4, 0.5],
-  'gaussian-mixture': [8.5, 1.1, 1.5, 0.5],
-  pca: [8.5, 1.1, 1.5, 0.5],
-  'truncated-svd': [7, 1.1, 1.8, 0.5],
-  nmf: [7, 1.1, 1.5, 0.5],
-  'sparse-coding': [8, 1.1, 1.5, 0.5],
-  dml: [9.5, 1.1, 1.7, 0.5],
-  fm: [13, 1, 2, 6.5],
-  mf: [13.5, 1.3, 3, 5],
-  'mf-als': [13.5, 1.1, 1.3, 5],
-  lda: [12.5, 1.1, 1.9, 13],
-  medlda: [12.5, 1.1, 1.8, 8.5],
-  dnn: [14, 0.2, 1.6, 6.5],
-  cnn: [14, 0.2, 1.6, 6.5],
+const sizes = [2, 16, 64];
+
+/** By job, for each of the `sizes`. */
+// prettier-ignore
+const bounds: Readonly<Record<string, readonly Bounds[]>> = {
+  loader: [[14, 0.5, 6.5], [14.5, 0.5, 6.5], [15.5, 0.5, 6.5]],
+  'loader-categories': [[21, 0.59, 6.5], [23, 0.59, 6.5], [24, 0.59, 6.5]],
+  'loader-strings': [[18, 0.59, 6.5], [20, 0.59, 6.5], [24, 0.59, 6.5]],
+  holdout: [[10.5, 0.5, 52], [11, 0.5, 53], [11, 0.5, 53]],
+  logistic: [[11.5, 0.5, 6.5], [12.5, 0.5, 6.5], [12.5, 0.5, 6.5]],
+  'logistic-sparse': [[9.5, 0.5, 6.5], [9.5, 0.64, 6.5], [9.5, 0.66, 6.5]],
+  mlr: [[11.5, 0.5, 6.5], [12.5, 0.5, 6.5], [12.5, 0.5, 6.5]],
+  'mlr-sgd': [[11.5, 0.5, 6.5], [12.5, 1.5, 6.5], [12.5, 2.25, 6.5]],
+  'mlr-sparse': [[9, 1, 10.5], [9, 1.5, 6.5], [9, 2.25, 6.5]],
+  'mlr-ssp': [[11.5, 0.5, 6.5], [12.5, 1.25, 6.5], [12.5, 1.6, 6.5]],
+  lasso: [[11, 0.5, 11.5], [12, 0.5, 11.5], [12, 0.5, 11.5]],
+  'elastic-net': [[12, 0.5, 11.5], [13, 0.5, 11.5], [13, 0.5, 11.5]],
+  svm: [[11.5, 0.5, 6.5], [12.5, 0.5, 6.5], [12.5, 0.5, 6.5]],
+  svr: [[12, 0.5, 11.5], [13, 0.5, 11.5], [13, 0.5, 11.5]],
+  boosting: [[10, 1.58, 6.5], [10, 2.79, 6.5], [10, 2.79, 6.5]],
+  'random-forest': [[10, 1.25, 6.5], [10, 1.25, 6.5], [10, 0.59, 6.5]],
+  'extra-trees': [[10, 1.25, 6.5], [10, 1.25, 6.5], [10, 0.59, 6.5]],
+  'decision-tree': [[10, 0.67, 6.5], [10, 0.67, 6.5], [10, 0.67, 6.5]],
+  'isolation-forest': [[4.5, 0.8, 0.5], [4.5, 0.8, 0.5], [4.5, 0.8, 0.5]],
+  'naive-bayes': [[9.5, 0.5, 6.5], [9.5, 0.75, 6.5], [9.5, 0.75, 6.5]],
+  kmeans: [[5.5, 0.5, 0.5], [6, 0.5, 0.5], [6, 0.71, 0.5]],
+  'gaussian-mixture': [[5.5, 0.5, 0.5], [6, 0.5, 0.5], [6, 0.5, 0.5]],
+  pca: [[5.5, 0.5, 0.5], [6, 0.5, 0.5], [6, 0.5, 0.5]],
+  'truncated-svd': [[4.5, 0.5, 0.5], [4.5, 0.75, 0.5], [4.5, 0.75, 0.5]],
+  nmf: [[4.5, 0.5, 0.5], [4.5, 0.5, 0.5], [4.5, 0.5, 0.5]],
+  'sparse-coding': [[5, 0.5, 0.5], [5.5, 0.5, 0.5], [5.5, 0.5, 0.5]],
+  dml: [[8, 0.5, 0.5], [8, 0.5, 0.5], [8, 0.78, 0.5]],
+  fm: [[10, 1, 6.5], [10, 2, 6.5], [10, 2, 6.5]],
+  mf: [[9, 1.3, 5], [10.5, 2.98, 5], [9.5, 5.27, 5]],
+  'mf-als': [[9, 1.01, 5], [10.5, 1.23, 5], [9.5, 2.23, 5]],
+  lda: [[9, 1.03, 12.5], [9, 1.84, 13], [9, 2.96, 13]],
+  medlda: [[9, 1.06, 8.5], [9, 1.76, 8.5], [9, 2.93, 8.5]],
+  dnn: [[10.5, 0.15, 6.5], [11, 1.53, 6.5], [11, 2.3, 6.5]],
+  cnn: [[10.5, 0.15, 6.5], [11, 1.53, 6.5], [11, 2.3, 6.5]],
 };
 
 /** Describes each count that exceeds its bound. */
 export function findExcessTrips(job: string, { size, trips, tripsPerClock }: HostCounts): string[] {
-  const [start, clockOnTwoHosts, clock, end] = bounds[job]!;
-  // More than 16 hosts get their orders in two hops, and may need a second exchange for a sum.
-  const factor = size > 16 ? 2 : 1;
+  const [start, clock, end] = bounds[job]![sizes.indexOf(size)]!;
   const counts = [
-    ['start', trips.start, start + (size > 16 ? 2 : 0)],
-    ['clock', tripsPerClock, size === 2 ? clockOnTwoHosts : factor * clock],
-    ['end', trips.end, factor * end],
+    ['start', trips.start, start],
+    ['clock', tripsPerClock, clock],
+    ['end', trips.end, end],
   ] as const;
   return counts
     .filter(([, count, max]) => count > max)
