@@ -2,6 +2,8 @@
 //
 //   --parts a,b   speed, churn, peer-churn, million; default: all
 //   --data a,b    folders in PERPETUUM_BENCH_DATA; default: mnist, debian
+//   --churn-ef N  efConstruction in `churn`; default: 200
+//   --distinct N  distinct vectors of `million`. The others are copies, which take their memory but no time for links
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,9 +21,12 @@ const { values } = parseArgs({
   options: {
     parts: { type: 'string', default: 'speed,churn,peer-churn,million' },
     data: { type: 'string', default: 'mnist,debian' },
+    'churn-ef': { type: 'string', default: '200' },
+    distinct: { type: 'string', default: '1000000' },
     smoke: { type: 'boolean' },
   },
 });
+const [churnEf, distinct] = [Number(values['churn-ef']), Number(values.distinct)];
 const isRequested = (part: string) => values.parts.split(',').includes(part);
 const library = await importLibrary(fileURLToPath(new URL('..', import.meta.url)));
 const [size, queryCount] = [parameter('vectors', 100, 30_000), parameter('queries', 10, 500)];
@@ -169,7 +174,10 @@ async function compareOn(set: DataSet): Promise<void> {
   const openTheirs = () => openPeer(metric, rows[0]!.length, size);
   const lines: string[][] = [];
   if (isRequested('churn'))
-    lines.push(['VectorIndex', ...(await measureChurn(set, openOurs(library, metric)))]);
+    lines.push([
+      `VectorIndex, efConstruction ${churnEf}`,
+      ...(await measureChurn(set, openOurs(library, metric, churnEf))),
+    ]);
   const peer = isRequested('peer-churn') && openTheirs();
   if (peer) lines.push(['hnswlib-node', ...(await measureChurn(set, peer))]);
   const header = [
@@ -204,7 +212,8 @@ async function measureMillion(): Promise<void> {
   ];
   const addMs = await measureMs(async () => {
     for (let first = 0; first < rows; first += batch) {
-      for (const row of toRows({ data, shape: [batch, columns] })) {
+      // Later batches repeat the last one.
+      for (const row of first >= distinct ? [] : toRows({ data, shape: [batch, columns] })) {
         const [[x, y, z], weight] = [upTo(3).map(() => basis[prng.below(1000)]!), prng.uniform()];
         for (let j = 0; j < columns; j++) row[j] = x![j]! + weight * y![j]! + z![j]! / 4;
       }
@@ -226,7 +235,7 @@ async function measureMillion(): Promise<void> {
   for (const id of upTo(queryCount).map(() => `doc-${prng.below(rows)}`))
     found += Number((await loaded.search(index.get(id)!, 1))[0]!.distance === 0);
   table(
-    `An index of vectors of ${columns} values: cosine, m 16, efConstruction 16`,
+    `An index of vectors of ${columns} values, at most ${digits(distinct)} distinct: cosine, m 16, efConstruction 16`,
     [
       'vectors',
       'upsert, s',

@@ -13,8 +13,12 @@ export type Contestant<Vector = unknown> = {
   search(query: Vector, efSearch: number): Promise<{ id: number; distance: number }[]>;
 };
 
-export function openOurs({ VectorIndex }: Library, metric: Metric): Contestant<Float32Array> {
-  const index = new VectorIndex<number>({ metric, threads: 1 });
+export function openOurs(
+  { VectorIndex }: Library,
+  metric: Metric,
+  efConstruction?: number,
+): Contestant<Float32Array> {
+  const index = new VectorIndex<number>({ metric, efConstruction, threads: 1 });
   return {
     prepare: (vector) => vector,
     upsert: (id, vector) => index.upsert(id, vector),

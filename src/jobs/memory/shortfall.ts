@@ -9,6 +9,7 @@ import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { SizeEstimate } from '../../data/load/spill-policy.ts';
 import { isPipe } from '#node/data/convert/pipe';
 import { listDefaults } from '../../models/core/options/options.ts';
+import { formatFlagList } from '../../models/core/options/unused.ts';
 import { loadModels } from '../../models/registry.ts';
 import {
   estimatedShare,
@@ -153,6 +154,36 @@ function createShardingError(
   });
 }
 
+/** The error for a training that keeps its rows in memory, and would fit with smaller numbers in its options; else undefined. */
+function blameOptions(training: PlannedTraining, estimate: SizeEstimate, shortfall: Shortfall) {
+  const { model, job } = training;
+  const defaults = listDefaults(model.options);
+  const given = Object.keys(job.options).filter(
+    (name) => typeof job.options[name] === 'number' && job.options[name] !== defaults[name],
+  );
+  const estimateWith = (kept: readonly string[]) => {
+    const reset = given
+      .filter((name) => !kept.includes(name))
+      .map((name) => [name, defaults[name]] as const);
+    const options = { ...job.options, ...Object.fromEntries(reset) };
+    return estimateMemory(model, options, estimate, computeParallelism(training)).inMemory;
+  };
+  const usual = estimateWith([]);
+  const costly = given.filter((name) => estimateWith([name]) > usual);
+  if (
+    findNoSpillReason(training) === undefined ||
+    usual > shortfall.availableBytes ||
+    costly.length === 0
+  )
+    return undefined;
+  const reason = msg`what ${formatFlagList(costly)} asks for must be`;
+  const remedy = msg`lower ${formatFlagList(costly)}: by default it needs ${formatBytes(usual)}`;
+  return new SystemError(
+    'ERR_LIMIT',
+    addAdvice(training, msg`${formatShortfall(training, { ...shortfall, reason })}\n${remedy}`),
+  );
+}
+
 const addAdvice = ({ model: { memoryAdvice } }: PlannedTraining, message: Message): Message =>
   memoryAdvice === undefined ? message : msg`${message}\n${memoryAdvice}`;
 
@@ -164,6 +195,8 @@ export async function throwOutOfMemory(
 ): Promise<never> {
   const shardingError = createShardingError(training, estimate, shortfall);
   if (shardingError !== undefined) throw shardingError;
+  const costly = blameOptions(training, estimate, shortfall);
+  if (costly !== undefined) throw costly;
   const { total } = computeMemoryBudget(training.host, training.job);
   const isShared = training.job.memory === undefined && Math.ceil(total) < getMemoryLimit();
   const sharing = `\nthe hosts of a machine or container divide its memory: this one has ${formatBytes(total)}`;

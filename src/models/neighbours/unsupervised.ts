@@ -75,7 +75,7 @@ function resolveIndex(
   values: OptionValues<typeof indexOptions>,
   saved?: HnswOptions,
 ): HnswOptions | undefined {
-  if (values.algorithm !== 'approximate') return values.algorithm ? undefined : saved;
+  if (values.algorithm === 'exact' || !(values.algorithm ?? saved)) return undefined;
   const base = saved ?? indexDefaults;
   const { m = base.m, efConstruction = base.efConstruction, efSearch = base.efSearch } = values;
   if (saved) checkShape({ facts: saved }, 'm', m);

@@ -5,7 +5,7 @@ import type { OptionTable } from '../../../models/core/options/options.ts';
 import { estimatorInfos } from './estimator-info.ts';
 import { createParamRules, type ClassSpec, type ModelSpec } from '../options/estimator-params.ts';
 import { registerEstimator } from '../fitted/fitted-params.ts';
-import type { Fitted } from '../fitted/fitted.ts';
+import { findFitted, type Fitted } from '../fitted/fitted.ts';
 import {
   dropLabels,
   checkExtraArguments,
@@ -16,7 +16,11 @@ import {
   copyOptions,
   type KeyTree,
 } from '../options/resolve-options.ts';
-import { keepAcceptedParams, transientOptions } from '../options/saved-params.ts';
+import {
+  addInheritedParams,
+  keepAcceptedParams,
+  transientOptions,
+} from '../options/saved-params.ts';
 import type { Batches } from './partial-fit.ts';
 import { unfittedPrototype } from './unfitted.ts';
 import { findAdvice } from '../options/option-advice.ts';
@@ -62,7 +66,7 @@ export type ClassLoadSpec = LoadSpec & {
   readonly spec: ClassSpec;
   readonly create: (params: object) => BaseEstimator<object>;
   /** Creates the estimator of a loaded model. `effective`: the result of `restoreParams`. */
-  readonly restore: (params: object, effective?: object) => BaseEstimator<object>;
+  readonly restore: (params: object, effective?: object, fitted?: Fitted) => BaseEstimator<object>;
   /** All options of a saved model, with defaults and tuned values, as this class takes them. */
   readonly restoreParams: (fitted: Fitted) => object;
   /** The names of all options that the class accepts. */
@@ -168,8 +172,10 @@ export function createEstimatorClass<
       spec,
       of: spec.task === undefined ? model.name : `${model.name} ${spec.task}`,
       create: (params) => new Estimator(params),
-      restore: (params, effective) =>
-        new Estimator(keepAcceptedParams(params as never, rules.resolve, effective as never)),
+      restore(params, effective, fitted) {
+        const accepted = keepAcceptedParams(params as never, rules.resolve, effective as never);
+        return new Estimator(fitted ? addInheritedParams(accepted, fitted, rules) : accepted);
+      },
       restoreParams: rules.restore,
       listKeys: rules.listKeys,
     };
@@ -192,8 +198,11 @@ export function createEstimatorClass<
           this.constructor === Estimator ? Object.assign(new Estimator(params), this) : this,
       });
       const bind = (own: object) => createMembers(own as never, check, this.#batches);
-      const register = (fitted: object) =>
-        registerEstimator(fitted, new Estimator(listLastingParams(params, fitted)));
+      const register = (fitted: object) => {
+        const [own, contents] = [listLastingParams(params, fitted), findFitted(fitted)];
+        const all = contents ? addInheritedParams(own, contents, rules) : own;
+        return registerEstimator(fitted, new Estimator(all));
+      };
       Object.assign(this, createMethods(options, { bind, check, register }));
     }
 

@@ -4,7 +4,7 @@
 // oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
 import { copyFloats, copyIndices } from '../../../base/lists.ts';
 import { assert } from '../../../base/assert.ts';
-import { configError } from '../../../base/errors.ts';
+import { configError, throwConfigError } from '../../../base/errors.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, mapInSteps } from '../../../base/steps.ts';
 import { addOffsets } from '../../../data/offsets/saved.ts';
@@ -102,6 +102,7 @@ export class HDBSCANModel {
    * exactly `cutDistance` apart are no neighbours. It cuts the fitted hierarchy, and needs no search.
    * With `minClusterSize: 1` no row is noise: as in scikit-learn, each border point and outlier is a cluster by itself.
    * @param options `minClusterSize`: smaller clusters are noise. Default 5.
+   * @throws ERR_CONFIG if the columns of a table were standardized by default: set `standardize`
    */
   dbscanClustering(
     cutDistance: number,
@@ -115,6 +116,14 @@ export class HDBSCANModel {
     const minClusterSize = options.minClusterSize ?? 5;
     if (!(Number.isInteger(minClusterSize) && minClusterSize >= 1))
       throw configError('minClusterSize must be a positive integer', minClusterSize);
+    // Only the caller knows whether the radius is in the columns' units.
+    if (
+      this.#predictor.fitted.summary.settings?.options['standardize']?.by === 'standardize' &&
+      this.#predictor.fitted.options['standardize'] === true
+    )
+      throwConfigError(
+        "cutDistance has no unit, since the columns were standardized by default\nfit with standardize: false for the columns' units, or with standardize: true for standard deviations",
+      );
     const { floats, integers } = createTensorLookup(this.#predictor.fitted.tensors);
     const tree = { ends: integers('ends'), heights: floats('heights') };
     const rangeFactor = Number(this.#predictor.fitted.facts['rangeFactor'] ?? 1);

@@ -22,7 +22,7 @@ import type { AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
-import { requireOptionsObject } from '../options/resolve-options.ts';
+import { isOptionsObject, rejectUnknownOptions } from '../options/resolve-options.ts';
 
 /** Options of `NearestNeighbors`. */
 export type NearestNeighborsOptions = CommonOptions &
@@ -60,6 +60,14 @@ function checkCount(name: string, count: number, max: number, where = ''): void 
     throw configError(`${name} must be an integer from 1 to ${max}${where}`, count);
 }
 
+const queryKeys = { filter: true, efSearch: true, strict: true, copy: true, signal: true } as const;
+
+/** A filter in a third argument would be ignored, and the query would return what it forbids. */
+function refuseThirdArgument(count: number): void {
+  const rule = 'a query takes its options in one object, as in { nNeighbors, filter }';
+  if (count > 2) throw configError(rule, 'a third argument');
+}
+
 /** What a query asks for, and its other options. */
 type Request = readonly [goal: CheckedQuery, options: QueryOptions & AbortOptions];
 
@@ -90,6 +98,7 @@ export class NearestNeighborsModel {
   ): Promise<Neighbors<number[][]>> {
     if (typeof X !== 'object' || X === null)
       throw configError('kneighbors needs the rows whose neighbours it finds', X);
+    refuseThirdArgument(arguments.length);
     return this.#findMany(X, this.#readCount(query));
   }
 
@@ -103,6 +112,7 @@ export class NearestNeighborsModel {
     row: R | ArrayLike<number>,
     query: NeighborsQuery | number = {},
   ): Neighbors<number[]> {
+    refuseThirdArgument(arguments.length);
     return this.#findOne(row, this.#readCount(query));
   }
 
@@ -113,6 +123,7 @@ export class NearestNeighborsModel {
   ): Promise<Neighbors<number[][]>> {
     if (typeof X !== 'object' || X === null)
       throw configError('radiusNeighbors needs the rows whose neighbours it finds', X);
+    refuseThirdArgument(arguments.length);
     return this.#findMany(X, this.#readRadius(query));
   }
 
@@ -126,12 +137,13 @@ export class NearestNeighborsModel {
     row: R | ArrayLike<number>,
     query: RadiusQuery | number,
   ): Neighbors<number[]> {
+    refuseThirdArgument(arguments.length);
     return this.#findOne(row, this.#readRadius(query));
   }
 
   #readCount(query: NeighborsQuery | number): Request {
     if (typeof query !== 'number')
-      requireOptionsObject('kneighbors', query, { nNeighbors: true, filter: true });
+      rejectUnknownOptions('kneighbors', query, { nNeighbors: true, ...queryKeys });
     const { nNeighbors: k = this.#facts.nNeighbors, ...options } =
       typeof query === 'number' ? { nNeighbors: query } : query;
     const max = Math.min(this.#facts.rows, neighbourSearch.table.nNeighbors.maximum!);
@@ -140,6 +152,8 @@ export class NearestNeighborsModel {
   }
 
   #readRadius(query: RadiusQuery | number): Request {
+    if (isOptionsObject(query))
+      rejectUnknownOptions('radiusNeighbors', query, { radius: true, ...queryKeys });
     const { radius, ...options } =
       typeof query === 'object' && query !== null ? query : { radius: query };
     const isSigned = this.#facts.metric === 'inner-product';

@@ -16,7 +16,7 @@ export function restoreEstimator<Model extends object>(
   const params =
     readGivenParams(fitted, own.spec.name, model) ??
     markAsSaved({ ...saved, ...(table !== undefined && { table }) });
-  const estimator = own.restore(params, saved);
+  const estimator = own.restore(params, saved, fitted);
   addHiddenEntries(estimator.params, saved);
   return registerEstimator(model, estimator);
 }

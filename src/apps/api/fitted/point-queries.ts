@@ -62,6 +62,8 @@ export class PointQueries {
   readonly #predictor: Predictor<unknown>;
   readonly #facts: RowFacts;
   #find: Finder | undefined;
+  /** Moves the graph into its memory. All queries that wait for that advance the same steps. */
+  #opening: Steps<Finder> | undefined;
   /** Encodes rows without copying the model to a host. */
   #encoder: Predictor<number> | undefined;
 
@@ -72,10 +74,17 @@ export class PointQueries {
 
   *#openFinder(): Steps<Finder> {
     const [facts, { tensors }] = [this.#facts, this.#predictor.fitted];
-    return (this.#find ??=
-      facts.hnsw && openGraph !== undefined
-        ? yield* openGraph(facts, tensors)
-        : createExactFinder(facts, createTensorLookup(tensors)));
+    if (facts.hnsw === undefined || openGraph === undefined)
+      return (this.#find ??= createExactFinder(facts, createTensorLookup(tensors)));
+    for (; this.#find === undefined; yield) {
+      const opening = this.#opening ?? openGraph(facts, tensors);
+      // After an error, the next query starts over.
+      this.#opening = undefined;
+      const step = opening.next();
+      if (step.done) return (this.#find = step.value);
+      this.#opening = opening;
+    }
+    return this.#find;
   }
 
   findOne(row: ArrayLike<number>, query: CheckedQuery): NearestPoints {

@@ -4,6 +4,7 @@ import { attempt } from '../../../base/attempt.ts';
 import { isPlain } from '../../../data/cells/records.ts';
 import { isUrl } from '../../../base/built-ins.ts';
 import { inlineCodeText } from '../../../base/option-text.ts';
+import type { Settings } from '../../../models/core/settings/settings.ts';
 import { toPath } from './paths.ts';
 
 type Params = Readonly<Record<string, unknown>>;
@@ -99,6 +100,24 @@ export function keepAcceptedParams(
     if (accepts(next)) kept = next;
   }
   return markAsSaved(kept);
+}
+
+type Settled = { readonly summary: { readonly settings?: Settings | undefined } };
+
+/** A warm start takes options from its model. They belong to the new one's `params`, as if the caller had repeated them. */
+export function addInheritedParams<Fitted extends Settled>(
+  params: Params,
+  fitted: Fitted,
+  rules: { restore: (fitted: Fitted) => object; resolve: (params: Params) => unknown },
+): Params {
+  const settings = fitted.summary.settings?.options ?? {};
+  if (!Object.values(settings).some(({ by }) => by === 'warm-start')) return params;
+  const inherited = Object.entries(rules.restore(fitted)).filter(
+    ([name]) => settings[name]?.by === 'warm-start' && params[name] === undefined,
+  );
+  const all = { ...params, ...Object.fromEntries(inherited) };
+  // A class may have the option under another name too.
+  return attempt(() => rules.resolve(all)) === undefined ? params : all;
 }
 
 /** The options that the class `estimator` fitted a loaded `model` with, if its card has them. After a replay, it is the source of the settings. */
