@@ -84,7 +84,7 @@ export type SamplesOptions = LoadOptions &
     readonly ignoresSigns?: boolean | undefined;
     /** Without a header, derived features do not name their columns, and days are counted from the first feature. */
     readonly keepsUnnamedParts?: boolean | undefined;
-    /** An unreadable cell is imputed, even if missing values drop their row or are an error. */
+    /** An unreadable cell is imputed, even if missing values drop their row or are an error. The items of a vector are separate columns. */
     readonly imputesUnreadable?: boolean | undefined;
     /** Unix times are numbers, not dates. Default: if the model compares rows, and has no labels. */
     readonly keepsUnixTimes?: boolean | undefined;

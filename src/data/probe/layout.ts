@@ -1,11 +1,13 @@
 // Detects tables that do not have one sample per line, and returns a rewriter for all lines (tables/layouts.ts). A cell
 // with a list of numbers, as in `6,51 38 38 …,Training`, gets a column for each. The tidy stage has the other layouts.
 import { isVectorText, LONG_VECTOR, splitVectorText } from '../cells/lists.ts';
+import { REGULAR_SHARE } from '../../engine/dataset/vector-columns.ts';
+import { isIdListText } from '../cells/integer-tags.ts';
 import { detectSplitRole } from '../convert/splits.ts';
 import { isFilled, selectFilledCells, type CellRows } from './cells.ts';
 import type { Dialect, TableRewriter } from './table-lines.ts';
 import type { ProbeTask } from '../tasks.ts';
-import { upTo } from '../../base/lists.ts';
+import { groupBy, upTo } from '../../base/lists.ts';
 import { selectTidyRules } from '#readers/data/tidy/stage';
 import { matchSibling } from './shapes.ts';
 
@@ -21,8 +23,19 @@ function splitNumberCell(cell: string): readonly string[] {
   );
 }
 
+const countNumbers = (cell: string) => splitNumberCell(cell).length;
+
+function countItems(columns: ReadonlySet<string>, list: string): number {
+  let count = 0;
+  while (columns.has(`${list}.${count}`)) count++;
+  return count;
+}
+
+const quoteCell = (cell: string, count: number) =>
+  count > 0 ? `a list of ${count} numbers` : cell.length > 20 ? `${cell.slice(0, 20)}…` : cell;
+
 /**
- * Finds the first column whose cells are lists of equal length. Up to half of the cells may be missing. For a trained
+ * Finds the first column whose cells are lists of equal length, apart from a few. Up to half of the cells may be missing. For a trained
  * model, whose columns are `known`, it is a column whose items the model has.
  */
 function findLists({ names, rows }: Dialect, { names: known, scalars = [] }: ProbeTask) {
@@ -36,16 +49,20 @@ function findLists({ names, rows }: Dialect, { names: known, scalars = [] }: Pro
     )
       continue;
     const cells = selectFilledCells(rows, column);
-    const [first = ''] = cells;
-    const count = splitNumberCell(first).length;
-    const isLong = name === undefined ? count >= LONG_VECTOR : isVectorText(first, count);
-    if (isVector && count > 0) return { column, count };
+    const [first = ''] = cells.slice(0, 3).sort((a, b) => countNumbers(b) - countNumbers(a));
+    if (countNumbers(first) === 0) continue;
+    if (isVector) return { column, count: countItems(modelColumns, name!) };
+    const byCount = groupBy(cells, countNumbers);
+    const [count, usual] = [...byCount].sort(([, a], [, b]) => b.length - a.length)[0]!;
+    const isLong = name === undefined ? count >= LONG_VECTOR : isVectorText(usual[0]!, count);
     // The elements come first, so a position such as --label 2 would name one of them, not the file's column.
     const isShifted = (text: string) =>
       /^\d+$/.test(text) && Number(text) < Math.min(count, names.length);
     if (/^\s*[[{(]/.test(first) && scalars.some(isShifted)) continue;
     if (!isLong || 2 * cells.length < rows.length) continue;
-    if (cells.every((cell) => splitNumberCell(cell).length === count)) return { column, count };
+    // Integer lists of several lengths are tags.
+    const hasTwoLengths = byCount.size === 2 && !cells.every(isIdListText);
+    if (hasTwoLengths || usual.length > REGULAR_SHARE * cells.length) return { column, count };
   }
   return undefined;
 }
@@ -68,21 +85,19 @@ function detectListLayout(dialect: Dialect, task: ProbeTask): TableRewriter | un
   const numbered = upTo(count).map((i) => `${columnName(column)}.${i}`);
   const splitNote = `"${columnName(splitColumn)}" marks the dataset split and is dropped`;
   const listNote = `the ${count} numbers in each cell of "${columnName(column)}" become one column each`;
-  let uneven = 0;
   return {
     was: 'a table of lists',
     names: [...numbered, ...others.map(columnName)],
     notes: splitColumn < 0 ? [listNote] : [listNote, splitNote],
     firstLine: first.number,
     take(cells, write) {
-      const numbers = splitNumberCell(cells[column] ?? '');
-      if (numbers.length !== count && isFilled(cells[column] ?? '')) uneven++;
-      const values = numbered.map((_, i) => (numbers.length === count ? numbers[i] : ''));
-      write([...values, ...others.map((i) => cells[i])]);
-    },
-    end() {
-      const what = `${uneven} cells of "${columnName(column)}" do not have ${count} numbers`;
-      return uneven === 0 ? [] : [`${task.path}: ${what}, and are read as missing`];
+      const cell = cells[column] ?? '';
+      const numbers = splitNumberCell(cell);
+      // Any other cell takes the first item's place, where it is refused, or reported, like a word among numbers.
+      const isOther =
+        numbers.length > count || (numbers.length === 0 && !/^[[{]\s*[\]}]$/.test(cell));
+      const values = isOther ? [isFilled(cell) ? quoteCell(cell, numbers.length) : ''] : numbers;
+      write([...numbered.map((_, i) => values[i] ?? ''), ...others.map((i) => cells[i])]);
     },
   };
 }

@@ -27,9 +27,11 @@ import type { FieldMapping, LabelPlan, WordMapping } from './field-mapping.ts';
 import { profileDataRows, profileTable, asCsvShape } from './profile.ts';
 import { describeDroppedColumns } from './reasons.ts';
 import type { CellFormat, Schema } from '../../engine/dataset/schema.ts';
+import { listFixedLists } from '../../engine/dataset/vector-columns.ts';
 import { listSchemaColumns, checkTargets, inferTarget, countFeatureColumns } from './targets.ts';
 import { fitVocabularies, createKnownLexicon } from './vocabularies.ts';
 import { fitTableOffsets } from './offsets.ts';
+import { checkLists, markVectors } from './vectors.ts';
 import { findTemplate } from './template.ts';
 import { borrowClass } from '../../base/constant-target.ts';
 import { areNames } from '../cells/answers.ts';
@@ -216,7 +218,9 @@ export async function inferSchema(
     buildSchema(first, inferred, encoding),
     { columns, shape: asCsvShape(first), roles: uses.roles, rules: options },
   );
-  const schema = await inferTargets(session, probes, inferred, featuresOnly, options);
+  const marked = markVectors(featuresOnly, options, columns);
+  await checkLists(session, { probes, columns }, { ...marked, codes });
+  const schema = await inferTargets(session, probes, inferred, marked.schema, options);
   const known = findMarkerClasses(options.template?.classes);
   const everyText = known.everyText || uses.forcedKind(column?.at ?? -1) === 'categorical';
   const keepsNa = known.keepsNa || hasNaClass(session, first, inferred, options);
@@ -265,6 +269,7 @@ export async function applySchema(
   const profileOptions = { asTexts, ...chooseTextLimits(schema), codes };
   const profiled = await profileDataRows(session, probes, profileOptions);
   const { columns } = profiled;
+  await checkLists(session, { probes, columns }, { vectors: listFixedLists(saved), codes });
   const locale = inferLocale(columns, table, asCsvShape(first), schema);
   const file = {
     schema,

@@ -14,6 +14,7 @@ import { toColumnRef, type FeatureColumn, type Schema } from '../../engine/datas
 import type { TableSchemaPlan } from './infer-schema.ts';
 import { findTargetFields } from './targets.ts';
 import type { Preprocessing } from '../preprocessing.ts';
+import { markVectors } from './vectors.ts';
 import { findTemplate } from './template.ts';
 import { findSourceLine } from '../convert/record-lines.ts';
 
@@ -136,7 +137,7 @@ export function inferPlainSchema(
   const used = new Set(positions).add(label);
   const featureFields = positions.slice(0, like?.columns);
   const offsets = new Map(like?.columnOffsets?.map(({ column, offset }) => [column, { offset }]));
-  const schema: Schema = like?.schema ?? {
+  const own: Schema = like?.schema ?? {
     named: hasHeader,
     fields,
     leftOut: columns
@@ -157,6 +158,7 @@ export function inferPlainSchema(
       };
     }),
   };
+  const schema = like ? own : markVectors(own, options).schema;
   const isLabelled = label >= 0 && labels !== 'none';
   const mapping = {
     features: schema.features.map((feature, i) => ({ feature, field: featureFields[i]! })),

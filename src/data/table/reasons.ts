@@ -125,8 +125,10 @@ export function describeDroppedColumns(
   leftOut: readonly IgnoredColumn[],
   columns: readonly ColumnStats[],
 ): readonly Message[] {
+  // A list or an object that is null in some rows leaves an empty column beside those of its members.
+  const isParent = (name: string) => columns.some((other) => other.name.startsWith(`${name}.`));
   const reported = leftOut.filter(
-    ({ why, name }) => why !== 'asked' && !(why === 'empty' && name === ''),
+    ({ why, name }) => why !== 'asked' && !(why === 'empty' && (name === '' || isParent(name))),
   );
   if (reported.length === 0) return [];
   const lines = reported.slice(0, 8).map(({ name, at, why, usableAs }) => {

@@ -2,6 +2,7 @@
 // they are not decoded.
 import { attempt } from '../../base/attempt.ts';
 import { upTo } from '../../base/lists.ts';
+import { listSurplusItems } from '../../engine/dataset/vector-columns.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
 import { findColumns, listNamedColumns } from './find-columns.ts';
@@ -19,7 +20,8 @@ function listUnusedFields(probe: Probe, options: SamplesOptions): number[] {
   if (like?.schema !== undefined) {
     const matched = matchSchema(probe, like.schema);
     const used = new Set([...matched.fields, matched.label]);
-    return others.filter((at) => !used.has(at));
+    const surplus = new Set(listSurplusItems(like.schema));
+    return others.filter((at) => !used.has(at) && !surplus.has(columns[at]!.name));
   }
   const [drop, only] = [find(table.drop), find(table.columns)];
   // The default label depends on the last column, and may be any that is not dropped.

@@ -43,6 +43,8 @@ type FeatureBase = ColumnRef & {
   readonly merged?: true;
   /** An item of a list that some lists of the training data were too short for: a single row may lack it. */
   readonly ragged?: true;
+  /** The first item of a vector. What a row may lack of it: nothing, the `whole` vector, or `any` item. */
+  readonly vector?: 'none' | 'whole' | 'any';
   /** The number of cells so far, if later batches go on fitting the feature: its mean, or the rarity of new words. */
   readonly cells?: number;
 };

@@ -162,10 +162,9 @@ function blameOptions(training: PlannedTraining, estimate: SizeEstimate, shortfa
     (name) => typeof job.options[name] === 'number' && job.options[name] !== defaults[name],
   );
   const estimateWith = (kept: readonly string[]) => {
-    const reset = given
-      .filter((name) => !kept.includes(name))
-      .map((name) => [name, defaults[name]] as const);
-    const options = { ...job.options, ...Object.fromEntries(reset) };
+    const isKept = ([name]: [string, unknown]) => kept.includes(name) || !given.includes(name);
+    const own = Object.fromEntries(Object.entries(job.options).filter(isKept));
+    const options = { ...defaults, ...own };
     return estimateMemory(model, options, estimate, computeParallelism(training)).inMemory;
   };
   const usual = estimateWith([]);

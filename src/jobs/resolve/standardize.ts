@@ -7,6 +7,7 @@ import type { ModelOptions } from '../../models/core/options/options.ts';
 import {
   hasUniformScale,
   computeMeanAndStdDev,
+  listVectorColumns,
   warnIfScalesDiffer,
 } from '../../models/core/parallel/moments.ts';
 import { arePixels } from '../../models/core/prepare/pixels.ts';
@@ -49,6 +50,9 @@ async function chooseStandardize(context: Context, options: ModelOptions, data: 
   const saved = request.from?.options?.['standardize'];
   if (typeof saved === 'boolean') return saved;
   if (!hasUnits(data)) return false;
+  // A vector alone has one unit, which its distances keep.
+  if (model.purpose === 'patterns' && listVectorColumns(data)[0]?.length === data.columns)
+    return false;
   // Scaling would amplify the nearly constant pixels at the edges, which a model of distances cannot weigh down.
   if (isOpen) return !(model.purpose === 'patterns' && (await arePixels(session, data)));
   const option = findUnscaledOption(context, options);

@@ -1,8 +1,8 @@
 // A row as a program passes it: an object that maps column names to cells.
-import { configError } from '../../base/errors.ts';
+import { configError, formatExcerpt, SystemError } from '../../base/errors.ts';
 import type { Cell } from '../../data/convert/tables/cells.ts';
 import { findCategory, indexCategories } from '../../data/cells/categories.ts';
-import { lookUpColumn, type LookupContext } from '../../data/cells/records.ts';
+import { expandVector, lookUpColumn, type LookupContext } from '../../data/cells/records.ts';
 import {
   formatListCell,
   invalidCellError,
@@ -13,6 +13,7 @@ import {
 import { isMissing } from '../../data/missing.ts';
 import { findRewritten } from '../../data/table/rewritten-names.ts';
 import { sourceColumnName, type FeatureColumn, type Schema } from '../../engine/dataset/schema.ts';
+import { describeList, type FixedList } from '../../engine/dataset/vector-columns.ts';
 
 /** A row of a table: values by column name. */
 export type Row = { readonly [column: string]: Cell };
@@ -40,6 +41,24 @@ export function readCell(row: Row, name: string, rowName: string, context: CellC
   if (isList(cell) && (!feature || takesLists(feature)))
     return formatListCell(Array.from(cell, convert));
   throw invalidCellError(`${rowName}.${name}`, cell);
+}
+
+/** A list that is too short lacks a column, which its reader reports. @throws ERR_DATA for a longer one, and for a gap */
+export function checkList(row: Row, list: FixedList, context: LookupContext): void {
+  const [{ name, length, gaps = 'any' }, { vectors, convert = toCell }] = [list, context];
+  const value = lookUpColumn(row, name, context);
+  const items = value === null || value === '' ? [] : isList(value) ? value : expandVector(value);
+  if (items === undefined) return;
+  if (typeof value === 'string' && value) vectors?.set(value, items as unknown[]);
+  let found =
+    items.length > length ? `${items.length}` : !items.length && gaps === 'none' && 'null';
+  for (let j = 0; j < items.length && !found && gaps !== 'any'; j++) {
+    if (Number.isFinite(items[j])) continue;
+    const item = convert(items[j]);
+    if (!Number.isFinite(Number(String(item) || NaN)))
+      found = `${formatExcerpt(item)} at position ${j}`;
+  }
+  if (found) throw new SystemError('ERR_DATA', `row.${name} ${describeList(list)}, got ${found}`);
 }
 
 /**

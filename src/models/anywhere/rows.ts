@@ -20,7 +20,8 @@ import {
   type NumberColumn,
   type Schema,
 } from '../../engine/dataset/schema.ts';
-import { readCell, matchColumnNames, type Row } from './cells.ts';
+import { listFixedLists } from '../../engine/dataset/vector-columns.ts';
+import { checkList, readCell, matchColumnNames, type Row } from './cells.ts';
 import { isMostlyZero, sortColumns, type EncodedRow } from '../core/predict/sparse-row.ts';
 import { createWordEncoder } from './words.ts';
 import { subtractOffset } from '../../data/cells/numbers.ts';
@@ -166,6 +167,7 @@ export function createRowEncoder(
   );
   const resolve = (cell: Cell, name: string) =>
     isDate(cell) ? resolveDate(cell, dateForms.get(name)) : cell;
+  const lists = hasVectors ? listFixedLists(schema) : [];
   const isSparse = isTransient && isMostlyZero(features.length, columns);
   let spare: Cells | undefined;
   return (row) => {
@@ -176,6 +178,7 @@ export function createRowEncoder(
     spare = undefined;
     for (const column of x.nonzeros ?? []) x[column] = 0;
     const vectors = hasVectors ? new Map() : undefined;
+    for (const list of lists) checkList(row, list, { vectors, convert });
     for (let i = 0; i < writers.length; i++) {
       const name = names[i]!;
       let cell = readCell(row, name, 'row', { vectors, convert, feature: features[i]! });

@@ -59,8 +59,9 @@ const unite = (lists: readonly (readonly string[])[]) => [...new Set(lists.flat(
 function mergeFeature(uses: readonly MemberFeature[]): FeatureColumn {
   const all = uses.map(({ feature }) => feature);
   const { name, heading, at, part, kind } = all[0]!;
+  const vector = all.find((feature) => feature.vector)?.vector;
   const base = {
-    ...omitUndefined({ heading, part }),
+    ...omitUndefined({ heading, part, vector }),
     name,
     at,
     to: 0,

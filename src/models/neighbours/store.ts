@@ -114,27 +114,29 @@ type StoreInput = {
   /** `from`: the warm-start model, whose points come first. `before`: its number of points. */
   readonly from: TrainedModel<PointFacts> | undefined;
   readonly before: number;
+  readonly isDataDisposable: boolean;
 };
 
-/** True if the rows need no copy: they are one unpadded matrix, which the scaling does not change. */
-function areRowsPoints({ f32 }: Arena, data: Samples, scaling: Scaling): boolean {
+/** True if the rows need no copy: they are one unpadded matrix, which the scaling does not change, or may normalize in place. */
+function areRowsPoints(
+  { f32 }: Arena,
+  data: Samples,
+  { scaling, isDataDisposable }: StoreInput,
+): boolean {
   const { centres, scales, isNormalized } = scaling;
   const { storage, stride, columns, scale, blocks, spill } = data;
   const isFilled = (at: number, value: number) =>
     f32.subarray(at / 4, at / 4 + columns).every((x) => x === value);
   const isMatrix = storage === 'f32' && stride === columns && blocks.length === 1 && !spill;
-  return isMatrix && !isNormalized && scale === 1 && isFilled(centres, 0) && isFilled(scales, 1);
+  const mayStay = isDataDisposable || !isNormalized;
+  return isMatrix && mayStay && scale === 1 && isFilled(centres, 0) && isFilled(scales, 1);
 }
 
 /** Stores rows as dense points, in one tensor. */
-async function storeDensePoints(
-  session: Session,
-  data: Samples,
-  { scaling, from, before }: StoreInput,
-) {
-  const { arena } = session.host;
+async function storeDensePoints(session: Session, data: Samples, input: StoreInput) {
+  const [{ arena }, { scaling, from, before }] = [session.host, input];
   const { rows, columns } = data;
-  const isTargetsOnly = from === undefined && areRowsPoints(arena, data, scaling);
+  const isTargetsOnly = from === undefined && areRowsPoints(arena, data, input);
   const run = await runLocal(session, appendPointsProgram, {
     data,
     options: { ...scaling, before, isTargetsOnly },
@@ -194,6 +196,8 @@ export type StoreOptions = Omit<ScalingOptions, 'metric'> & {
   readonly from?: TrainedModel<PointFacts> | undefined;
   /** A model whose scaling is used, but not its points. Default: `from`. */
   readonly like?: PointModel | undefined;
+  /** See `TrainRequest`. */
+  readonly isDataDisposable?: boolean | undefined;
   /** The one distance that decides, if there is one. */
   readonly eps?: number;
 };
@@ -202,7 +206,7 @@ export type StoreOptions = Omit<ScalingOptions, 'metric'> & {
 export async function storePoints(
   session: Session,
   data: Samples,
-  { from, like = from, ...scalingOptions }: StoreOptions,
+  { from, like = from, isDataDisposable = false, ...scalingOptions }: StoreOptions,
 ) {
   const { arena } = session.host;
   const before = from?.facts.rows ?? 0;
@@ -216,7 +220,7 @@ export async function storePoints(
           rangeFactor: like.facts.rangeFactor,
         };
   const scaling = { ...addresses, isNormalized: metric === 'cosine' };
-  const input = { scaling, from, before };
+  const input = { scaling, from, before, isDataDisposable };
   const isSparseStore = isStoredSparse(arena, data, input);
   const { run, ...points } = await (isSparseStore ? storeSparsePoints : storeDensePoints)(
     session,

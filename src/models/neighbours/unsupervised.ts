@@ -100,6 +100,7 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
   defaultMaxIter: 1,
   needsOrigin: explainMetricOrigin,
   comparesRows: true,
+  consumesData: true,
   unused({ algorithm }) {
     const reason = algorithm !== 'approximate' && msg`without --algorithm approximate`;
     const index = { m: reason, efConstruction: reason, efSearch: reason };
@@ -118,13 +119,14 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
   },
   keptOptions: () => ({ standardize: 'because the saved rows are stored with their scaling' }),
   axes: declarePointAxes,
-  async train(session, { data, options: values, from, randomState }) {
+  async train(session, { data, options: values, from, randomState, isDataDisposable }) {
     const chosen = resolveIndex(values, from?.facts.hnsw);
     const index = chosen && { ...chosen, randomState };
     const { run, facts, tensors } = await storeSearchPoints(session, data, {
       ...values,
       from,
       index,
+      isDataDisposable,
     });
     return {
       run,

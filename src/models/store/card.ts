@@ -13,6 +13,7 @@ import { listOffsets } from '../../data/offsets/saved.ts';
 import { downgradeFacts, upgradeFacts } from '../../base/stored-names/facts.ts';
 import { type AnyFacts, findListedOffset } from '../core/model/facts.ts';
 import type { EnsembleFacts } from '../ensemble/stored.ts';
+import { isVectorIndex } from './library-models.ts';
 
 /** Facts of the preprocessing that a reader of format 3 would ignore, and then predict wrongly. */
 const FORMAT_4_FACTS: readonly string[] = ['labelOffset', 'columnOffsets', 'whitensAll'];
@@ -92,8 +93,9 @@ function needsFormat9(facts: AnyFacts): boolean {
  * neighbours stored as lists of entries. 3: models split into parts. 4: models with one of `FORMAT_4_FACTS` or with
  * offsets in their schema, in parts or not. 5 to 9: see above. The library refuses formats that it does not know.
  */
-function chooseFormatVersion({ facts, parts }: Pick<ModelCard, 'facts' | 'parts'>): number {
-  if (needsFormat9(facts)) return 9;
+function chooseFormatVersion(card: Pick<ModelCard, 'model' | 'facts' | 'parts'>): number {
+  const { facts, parts } = card;
+  if (needsFormat9(facts) || isVectorIndex(card)) return 9;
   if (needsFormat8(facts)) return 8;
   if (needsFormat7(facts)) return 7;
   if (needsFormat6(facts)) return 6;

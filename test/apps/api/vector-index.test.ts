@@ -302,6 +302,7 @@ test('VectorIndex: its files keep the options, and nothing of a deleted vector',
   assert.instance(await load(folder), VectorIndex);
   assert.match(await readFailure(load(folder, KMeans)), /use load\(…, VectorIndex\)/);
   const { checksum: _, ...card } = JSON.parse(readFileSync(join(folder, 'model.json'), 'utf8'));
+  assert.is(card.format, 9);
   writeFileSync(join(folder, 'model.json'), JSON.stringify(card));
   assert.match(await readFailure(load(folder, VectorIndex)), /ERR_CHECKPOINT.*checksum/);
 });

@@ -171,6 +171,7 @@ async function prepareRows(resolved: ResolvedFit<LoadedInput>, call: FitCall) {
     validation,
     options,
     ...(isIncremental && { isIncremental }),
+    isDataDisposable: true as const,
   };
   const hasThreshold = (spec.threshold ?? spec.costs) !== undefined;
   const findThreshold = hasThreshold && prepareThreshold(rowSession, { model, request }, spec);

@@ -247,6 +247,10 @@ export class BatchBuilder {
       if (value === undefined) hasAll = false;
       else this.putValue(this.findField(name), value);
     }
+    for (const name of this.#selection.surplus ?? []) {
+      const value = lookUpColumn(row, name, { vectors }) ?? null;
+      if (value !== null) this.putValue(this.findField(name), value);
+    }
     return hasAll;
   }
 

@@ -11,6 +11,7 @@ import {
 import { hasItemColumn } from '../../../data/cells/integer-tags.ts';
 import { foldName } from '../../../data/table/names.ts';
 import { getCellFormat, sourceColumnName, type Schema } from '../../../engine/dataset/schema.ts';
+import { listSurplusItems } from '../../../engine/dataset/vector-columns.ts';
 import { takesLists } from '../../../models/anywhere/cells.ts';
 import type { DateRule } from './column-builder.ts';
 import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
@@ -24,6 +25,8 @@ export type FieldSelection = {
   readonly isRead: (name: string) => boolean;
   /** The columns that a call on a trained model needs. An ORM's instance is asked for these, as in `predictOne`. */
   readonly needed?: readonly string[];
+  /** Columns that no row should have: see `listSurplusItems`. */
+  readonly surplus?: readonly string[];
   /** The needed columns that count as empty if no row has them. */
   readonly optional?: readonly string[];
 };
@@ -85,7 +88,12 @@ export function selectFields(
     ...new Set([...features.map(sourceColumnName), ...labels.map(({ name }) => name), ...roles]),
   ];
   const headings = [...features, ...labels].flatMap(({ heading }) => heading ?? []);
-  const selection = { ...selectNames([...needed, ...headings], roles), needed };
+  const surplus = listSurplusItems(schema);
+  const selection = {
+    ...selectNames([...needed, ...headings, ...surplus], roles),
+    needed,
+    surplus,
+  };
   if (options.extend !== true) return selection;
   // A warm start may add any column that has not been excluded.
   const open = selectFields({ ...options, like: undefined }, targets);
@@ -94,6 +102,7 @@ export function selectFields(
   );
   return {
     needed,
+    surplus,
     isRead: (name) => selection.isRead(name) || (open.isRead(name) && !excluded.has(name)),
     ...(options.isIncremental && { optional: features.map(sourceColumnName) }),
   };

@@ -136,6 +136,8 @@ export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = A
   readonly hasNewClasses?: true;
   /** In a warm start: no scale of the saved model changes. */
   readonly keepsScales?: true;
+  /** Nothing reads the rows after the training, so a model that `consumesData` may keep them in place. */
+  readonly isDataDisposable?: true;
   /** The rows are one of a series of batches, which together are the training set. */
   readonly isIncremental?: true;
 };

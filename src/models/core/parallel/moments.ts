@@ -2,10 +2,11 @@
 // squares. Every host reads its own rows. In the first clock each partition sums its rows. In the second, each
 // partition adds up the sums of all partitions for a share of the columns. Then the hosts' sums are added up.
 import { collective } from '../../../base/collective.ts';
-import { groupBy, sumBy } from '../../../base/lists.ts';
+import { sumBy } from '../../../base/lists.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import { msg, type Message } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { groupItems } from '../../../engine/dataset/vector-columns.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { findTensor, viewFloats } from '../warm-start/axes.ts';
 import type { Session, TrainedModel } from '../model.ts';
@@ -157,19 +158,22 @@ export function hasUniformScale(data: Samples): boolean {
   );
 }
 
+/** The columns of each vector in a table. */
+export function listVectorColumns({ schema }: Samples): number[][] {
+  const vectors = groupItems(schema?.features ?? []).filter(({ items }) => items[0]!.vector);
+  return vectors.map(({ items }) => items.flatMap(({ kind, to }) => (kind === 'number' ? to : [])));
+}
+
 /**
- * Gives the elements of a long vector, such as an embedding, their root mean square deviation. They share a unit, and
- * scales of their own would distort the distances. The loader names them `embedding.0`, `embedding.1`, and so on.
+ * Gives the items of each vector their root mean square deviation, in place. They share a unit, and scales of their own
+ * would distort distances and variances.
  */
-export function poolVectorDeviations({ schema }: Samples, deviations: Float64Array): void {
-  const elements = schema?.features.filter(
-    ({ kind, name }) => kind === 'number' && /.\.\d+$/.test(name),
-  );
-  for (const vector of groupBy(elements ?? [], ({ name }) => name.replace(/\d+$/, '')).values()) {
-    if (vector.length < sameUnitMin) continue;
-    const pooled = Math.sqrt(sumBy(vector, ({ to }) => deviations[to]! ** 2) / vector.length);
-    for (const { to } of vector) deviations[to] = pooled;
+export function poolVectorDeviations(data: Samples, deviations: Float64Array): Float64Array {
+  for (const columns of listVectorColumns(data)) {
+    const pooled = Math.sqrt(sumBy(columns, (j) => deviations[j]! ** 2) / columns.length);
+    for (const j of columns) deviations[j] = pooled;
   }
+  return deviations;
 }
 
 /**
@@ -212,7 +216,14 @@ export async function computeScales(
   };
   const saved = findSavedScales(arena, standardize, from)?.byteOffset;
   return {
-    scales: saved ?? store(columnScales(data, { deviations, standardize })),
+    scales:
+      saved ??
+      store(
+        columnScales(data, {
+          deviations: poolVectorDeviations(data, deviations.slice()),
+          standardize,
+        }),
+      ),
     means: store(means),
     density,
     deviations,
@@ -246,6 +257,7 @@ export function warnIfScalesDiffer(
   { deviations, remedy }: { readonly deviations: Float64Array; readonly remedy: Message },
 ): void {
   if (world.rank > 0 || data.storage === 'u8' || hasUniformScale(data)) return;
+  deviations = poolVectorDeviations(data, deviations.slice());
   const varying = listMeasuredColumns(data).filter((column) => deviations[column]! > 0);
   const [first = 0] = varying;
   const smallest = varying.reduce((a, b) => (deviations[b]! < deviations[a]! ? b : a), first);

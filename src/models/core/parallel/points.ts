@@ -43,7 +43,7 @@ export function copyTargets(
 type AppendOptions = Scaling & {
   /** Number of points that come before these rows. */
   readonly before: number;
-  /** True if the rows already are the points. */
+  /** True if the rows already are the points, or become them by being normalized in place. */
   readonly isTargetsOnly?: boolean;
 };
 
@@ -64,6 +64,8 @@ export const appendPointsProgram = solver.localProgram((ctx, { scan }) => {
     const point = options.before + chunk.row;
     if (!options.isTargetsOnly)
       scaleRows(ctx, chunk, buffers.points.byteOffset + point * chunk.d * 4);
+    else if (options.isNormalized)
+      ctx.kernels.near_normalize(chunk.count, chunk.d, arena.u32[chunk.directory / 4]!);
     copyTargets(arena, chunk, buffers.targets, point);
   });
 });

@@ -160,10 +160,13 @@ export const withFeatureRanges = (model: Definition): Definition => ({
   ...model,
   async train(session, request) {
     const { data } = request;
-    const fitResult = await model.train(session, request);
-    if (fitResult.facts.seen !== undefined || !needsRanges(data)) return fitResult;
+    if (!needsRanges(data)) return model.train(session, request);
     const step = samplingStep(data.storage === 'csr' ? data.nonzeros : data.rows * data.columns);
-    const stats = await computeFeatureStats(session, data, [], step);
+    const measure = () => computeFeatureStats(session, data, [], step);
+    const early = model.consumesData ? await measure() : undefined;
+    const fitResult = await model.train(session, request);
+    if (fitResult.facts.seen !== undefined) return fitResult;
+    const stats = model.consumesData ? early : await measure();
     const ranges = stats && { ranges: { least: stats.least, most: stats.most } };
     return { ...fitResult, facts: { ...fitResult.facts, ...ranges } };
   },

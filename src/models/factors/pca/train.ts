@@ -4,6 +4,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { ColumnFacts, FittedFacts, Session, TrainRequest } from '../../core/model.ts';
 import {
   columnScales,
+  poolVectorDeviations,
   findSavedScales,
   computeMeanAndStdDev,
   warnIfScalesDiffer,
@@ -69,7 +70,12 @@ async function prepareColumns(session: Session, { data, from, options }: Request
   if (isCentred && !standardize && from === undefined)
     warnIfScalesDiffer(session, data, { deviations, remedy });
   const saved = findSavedScales(arena, standardize, from);
-  const stored = saved ? Float64Array.from(saved) : columnScales(data, { deviations, standardize });
+  const stored = saved
+    ? Float64Array.from(saved)
+    : columnScales(data, {
+        deviations: poolVectorDeviations(data, deviations.slice()),
+        standardize,
+      });
   const extent = findMomentExtent({ means, deviations }, data.rows);
   const factor = standardize ? 1 : chooseRangeFactor(extent, MAX_CUBED_SIZE);
   const scales = factor === 1 ? stored : stored.map((scale) => factor * scale);
