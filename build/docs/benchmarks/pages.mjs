@@ -29,7 +29,7 @@ import {
   readFullSizeJobs,
 } from './speed.mjs';
 import { describeSpeedSummary, describeSummary } from './summary.mjs';
-import { describeMaps, describeVectors } from './vectors.mjs';
+import { describeMaps, describeVectorIndex, describeVectors } from './vectors.mjs';
 
 function describeRun({ run }) {
   if (run === null) return [];
@@ -52,7 +52,7 @@ const blocks = {
   accuracy: [describeAccuracy],
   scaling: [describeScaling, describeManyCores, describeWeakScaling],
   'parameter-server': [describeParameterServer],
-  vectors: [describeVectors, describeMaps],
+  vectors: [describeVectorIndex, describeVectors, describeMaps],
   'model-size': [describeModelSize],
   'data-size': [describeDataSize],
   'many-rows': [describeManyRows],
