@@ -89,14 +89,15 @@ async function toOutcome<T>(action: () => Promise<T>): Promise<Outcome<T>> {
 /** Marks an answer whose buffers move to the caller's thread, instead of being copied. */
 type Transfer = <T>(answer: T, buffers: ArrayBuffer[]) => T;
 
+/** A program loader that loads nothing: the mailbox thread never runs a program's code. */
+const loadNothing = () => Promise.resolve(undefined);
+
 export function createMailboxActor(boot: Boot, transfer: Transfer): MailboxActor {
   let joined: { readonly mesh: Mesh; readonly link: PacketDispatcher } | undefined;
   const requireJoined = () => {
     assert(joined !== undefined, 'the host has joined');
     return joined;
   };
-  // A program loader that loads nothing: the mailbox thread never runs a program's code.
-  const loadNothing = () => Promise.resolve(undefined);
   let participant: Participant | undefined;
   const actor = createActor(boot, loadNothing, (context) =>
     runMailbox(

@@ -9,6 +9,7 @@ import {
   decodeForwarded,
   type Assignment,
   type Report,
+  type Sender,
   type WorkerMessage,
 } from '../messages.ts';
 import { openRingReader, openRingWriter } from '../../memory/ring.ts';
@@ -17,7 +18,7 @@ import type { WorkerSummary } from '../data-parallel.ts';
 import { asPieceTask } from '#node/engine/runtime/checkpoint/piece-tasks';
 import { encodeReport } from '#node/engine/runtime/scheduled/attachments';
 import { toGlobalWorker, findSchedulerThread } from '../plan.ts';
-import { createPusher } from '../pusher.ts';
+import { createPusher, type Pusher } from '../pusher.ts';
 import type { Loop, Step } from '../loop.ts';
 
 const wait = (isReady: () => boolean, pollMs: number = limits.gateWaitMs): Step => ({
@@ -41,6 +42,26 @@ function openChannels({ arena, control, plan, thread, localChannels }: ProgramAc
   return { inbox, reports, wakePeer };
 }
 
+function createSenders(actor: ProgramActorContext, reports: Sender<WorkerMessage>, pusher: Pusher) {
+  const { control, plan } = actor;
+  /** Sends a message, waiting until the ring has space for it. */
+  const send = (message: WorkerMessage) =>
+    wait(() => {
+      const isSent = reports.offer(message);
+      if (!isSent) control.callMailbox();
+      return isSent;
+    });
+  /** Returns true if shared bytes have gone before the report. */
+  function* report({ clock, partial, pushMs }: Omit<Report, 'kind'>): Generator<Step, boolean> {
+    let shared = pusher.takeShared();
+    if (plan.cluster) ({ partial, shared } = encodeReport(actor, partial, shared));
+    for (const message of shared) yield send(message);
+    yield send({ kind: 'report', clock, partial, pushMs });
+    return shared.length > 0;
+  }
+  return { send, report };
+}
+
 export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSummary> {
   const { control, plan, thread: worker, nowMs } = actor;
   const { inbox, reports, wakePeer } = openChannels(actor);
@@ -60,22 +81,8 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
   const { addBusyMs } = openPausing(actor.arena, plan.workers);
   let [clocks, busyMs] = [0, 0];
 
-  /** Sends a message, waiting until the ring has space for it. */
-  const send = (message: WorkerMessage) =>
-    wait(() => {
-      const isSent = reports.offer(message);
-      if (!isSent) control.callMailbox();
-      return isSent;
-    });
+  const { send, report } = createSenders(actor, reports, pusher);
   const isReplicated = plan.cluster?.replicatesSchedule === true;
-  /** Returns true if shared bytes have gone before the report. */
-  function* report({ clock, partial, pushMs }: Omit<Report, 'kind'>): Generator<Step, boolean> {
-    let shared = pusher.takeShared();
-    if (plan.cluster) ({ partial, shared } = encodeReport(actor, partial, shared));
-    for (const message of shared) yield send(message);
-    yield send({ kind: 'report', clock, partial, pushMs });
-    return shared.length > 0;
-  }
   function* steps(): Generator<Step, void> {
     for (;;) {
       let assignment: Assignment | undefined;
