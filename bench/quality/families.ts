@@ -1,5 +1,8 @@
 // The families of `--list` that draw their own data. Those of tables are the `modelLists` of models.ts.
+import { drawAnomalyJob } from './families/anomalies.ts';
+import { drawCoverageJob } from './families/coverage.ts';
 import { drawDml, drawFm, drawSparseCoding } from './families/factors.ts';
+import { drawImportanceJob } from './families/importances.ts';
 import { createPlantedFamily } from './families/planted.ts';
 import { recommendFamily } from './families/recommend.ts';
 import { drawLda, drawMedlda } from './families/topics.ts';
@@ -14,4 +17,7 @@ export const families: Readonly<Record<string, Family>> = {
   dml: createPlantedFamily(drawDml),
   'sparse-coding': createPlantedFamily(drawSparseCoding),
   updates,
+  coverage: drawCoverageJob,
+  anomalies: drawAnomalyJob,
+  importances: drawImportanceJob,
 };
