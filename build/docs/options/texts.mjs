@@ -280,6 +280,9 @@ export const optionTexts = {
     transformSeed: { ignored: '`transform` has no seed of its own' },
   },
   mf: {
+    halfLife: {
+      help: 'With times: the age at which an event counts half, in days for dates and Unix times.',
+    },
     solver: { default: "`'sgd'`; `'als'` with `implicit: true`" },
     lambda: {
       default:
