@@ -317,6 +317,5 @@ export async function applySchema(
     first,
     warnOfFormatChanges(mapping, columns, { trained: schema, current: locale }),
   );
-  const warnings = [...matched.doubts, ...forms];
-  return { schema, mapping, columns, notes: matched.notes, doubts: warnings };
+  return { schema, mapping, columns, notes: matched.notes, doubts: [...matched.doubts, ...forms] };
 }

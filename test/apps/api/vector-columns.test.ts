@@ -77,7 +77,10 @@ test('a faulty vector in a file is an error that names its line', () =>
     const writers = {
       csv: (cells: unknown[]) => [
         'v,size',
-        ...cells.map((v, i) => `"${Array.isArray(v) ? `[${v.join()}]` : (v ?? '')}",${i % 7}`),
+        ...cells.map(
+          (v, i) =>
+            `"${Array.isArray(v) ? `[${v.join()}]` : ((v as string | null) ?? '')}",${i % 7}`,
+        ),
       ],
       jsonl: (cells: unknown[]) =>
         [rows[0]!.v, ...cells].map((v, i) => JSON.stringify({ v, size: i % 7 })),

@@ -244,7 +244,7 @@ test('VectorIndex: an invalid call names its cause, and changes nothing', async 
     ['search', [[1, 2], 0], /ERR_CONFIG.*k must be/],
     ['search', [[1, 2], { ef: 3 }], /ERR_CONFIG.*no option ef/],
     ['search', [[1, 2], 3, () => false], /ERR_CONFIG.*one object/],
-    ['search', [[1, 2], { filter: async () => false }], /ERR_CONFIG.*a promise/],
+    ['search', [[1, 2], { filter: () => Promise.resolve(false) }], /ERR_CONFIG.*a promise/],
   ];
   const failures = refusals.map(([name, args]) => readFailure(loose[name]!(...args)));
   for (const [i, failure] of failures.entries()) assert.match(await failure, refusals[i]![2]);
