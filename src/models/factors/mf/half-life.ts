@@ -53,7 +53,8 @@ async function compareHalfLives(session: Session, request: MfRequest, timeline: 
     { minRating, limit: trialUsers },
   );
   const quiet = { ...muteSession(session), runProgram: undefined };
-  const maxIter = options.solver === 'sgd' ? request.maxIter : trialEpochs;
+  // The factors that rank by ratings do not depend on the epochs.
+  const maxIter = options.implicit ? trialEpochs : 1;
   const { from: _, ...cold } = request;
   const brief = { ...cold, data: seen, test: undefined, maxIter };
   const { facts, tensors } = await trainBatch(quiet, brief);
