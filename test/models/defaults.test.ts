@@ -417,6 +417,7 @@ const byData = [
   'fm cache-rows',
   'fm min-factor-count',
   'lda window',
+  'mf half-life',
   'mf shrinkage',
   'svm gamma',
 ];

@@ -66,7 +66,7 @@ const needsFormat8 = ({
   program === undefined;
 
 /**
- * True if a reader of format 8 would clip a stack's log odds at another probability, ignore a range factor, remainders, thresholds or the
+ * True if a reader of format 8 would clip a stack's log odds at another probability, ignore a recommender's trends, a range factor, remainders, thresholds or the
  * sign of a margin, lose the offsets of a list or a member, find no date to count days from, or not know the interval of trees
  * or the code of unknown categories.
  */
@@ -74,6 +74,7 @@ function needsFormat9(facts: AnyFacts): boolean {
   if (facts.program !== undefined) return false;
   const members = facts['combiner'] === undefined ? [] : (facts as EnsembleFacts).members;
   return (
+    facts['recency'] !== undefined ||
     (facts['rangeFactor'] ?? facts['hasRangeFactors'] ?? facts.hasRemainders) !== undefined ||
     facts.textRules?.dropsElisions === true ||
     (facts.baseMargin?.isNegated ?? findListedOffset(facts) === 'exposure') ||

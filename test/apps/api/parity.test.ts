@@ -162,6 +162,8 @@ const namedCounterparts: Readonly<Record<string, readonly string[]>> = {
     ...namesIn<library.RecommendOptions>({
       top: 'top',
       'exclude-known': 'exclude',
+      exclude: 'exclude',
+      filter: 'filter',
       'min-ratings': 'minRatings',
     }),
   ],
