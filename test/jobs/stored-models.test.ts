@@ -55,7 +55,9 @@ const correctNdcg = (answer: string) => answer.replace('0.9329484106270806', '0.
 
 /** The releases reported errors for implicit feedback, which has only ranking metrics. */
 const dropMetrics = (asked: string, answer: string) =>
-  asked.includes('evaluate implicit') ? answer.replace(/"metrics":\{.*?\}/, '') : answer;
+  /evaluate implicit|^1e4a981\/mf-implicit/.test(asked)
+    ? answer.replace(/"metrics":\{.*?\}/, '')
+    : answer;
 
 /** The releases ran the program that a model names. A command has to name it, too. */
 function nameProgram(asked: string): string {
@@ -84,7 +86,10 @@ for (const { place, folder, storing } of folders) {
     test(`${place}: output is unchanged for ${asked}`, async () => {
       process.chdir(folder);
       const found = await answerTo(nameProgram(asked));
-      assertTranscriptMatches(dropMetrics(asked, found), dropMetrics(asked, correctNdcg(answer)));
+      assertTranscriptMatches(
+        dropMetrics(`${place} ${asked}`, found),
+        dropMetrics(`${place} ${asked}`, correctNdcg(answer)),
+      );
     });
   }
 }

@@ -128,4 +128,19 @@ test('small updates of implicit feedback help, also with a strong penalty', asyn
   }
 });
 
+test('small updates of explicit ratings do not pull the model towards the mean', async () => {
+  const { uniform, below } = createPrng(5);
+  const ratings = upTo(4000).map(() => {
+    const [user, item] = [below(200), below(150)];
+    return { user, item, rating: 2 + (user % 2) + (item % 3) + 2 * (uniform() - 0.5) };
+  });
+  const stale = await create({ nComponents: 2 }).fit(ratings.slice(0, 2000));
+  let model = stale;
+  for (let first = 2000; first < 3000; first += 100)
+    model = await create({ warmStart: model }).fit(ratings.slice(first, first + 100));
+  const test = ratings.slice(3000);
+  const [before, after] = [await stale.score(test), await model.score(test)];
+  assert.ok(after.rmse < before.rmse, `${after.rmse}, ${before.rmse}`);
+});
+
 test.run();

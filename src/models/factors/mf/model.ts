@@ -85,8 +85,8 @@ async function trainFactors(session: Session, request: MfRequest) {
   checkShape(from, 'nComponents', nComponents);
   checkShape(from, 'bias', bias);
   const { copyRatings, planUpdate } = await import('./update.ts');
-  const merge = await planUpdate(session, from, data);
-  if (merge === undefined) return trainAnew({ ...request, from });
+  const update = await planUpdate(session, from, data);
+  if (update === undefined) return trainAnew({ ...request, from });
   checkShape({ facts: { implicit: isImplicitModel(from) } }, 'implicit', implicit);
   if (request.from.facts.recency && !data.hasTimes)
     throwWarmStartError(
@@ -99,13 +99,19 @@ async function trainFactors(session: Session, request: MfRequest) {
       msg`remove --time, or train on all events`,
     );
   const seen = implicit ? undefined : copyRatings(session.host.arena, data);
+  const { shrinkage, maxShrinkage } = request.options;
   const batch = await trainBatch(session, {
     ...request,
+    options: {
+      ...request.options,
+      shrinkage: shrinkage && shrinkage * update.share,
+      maxShrinkage: maxShrinkage * update.share,
+    },
     from,
     test: undefined,
     isUpdate: implicit,
   });
-  const trained = await merge({ model: 'mf', facts: batch.facts, tensors: batch.tensors });
+  const trained = await update.merge({ model: 'mf', facts: batch.facts, tensors: batch.tensors });
   const rmse = async (ratings: Ratings) => (await evaluate(session, trained, ratings))['rmse']!;
   const metrics = {
     ...batch.metrics,

@@ -7,7 +7,10 @@
 //
 // With explicit ratings, each row is fitted to the batch, and then averaged with the saved one:
 //
-//   row = (m · saved + n · trained) / (m + n)      m, n: ratings of the user or item before, and in the batch
+//   row = saved + (trained − saved) · n / (m + n + k)      m, n: ratings of the user or item before, and in the batch
+//
+// The shrinkage of sgd is a prior for all ratings. The batch is fitted with only its share of it, and k is the rest:
+// with all of it, each small batch would pull the rows towards 0 again.
 //
 // So absent users and items keep their rows, new ones get the trained rows, and a small batch does not overwrite what
 // was learned from many ratings. A model stores m for items only; users count as having the mean number. If the batch
@@ -65,13 +68,18 @@ async function countSaved(session: Session, from: TrainedModel<MfFacts>, default
   return { item, user: rated.map((isRated) => isRated * meanCount) };
 }
 
-function blendRows(arena: Arena, tensor: Tensor, saved: number, counts: Counts): void {
+function blendRows(
+  arena: Arena,
+  tensor: Tensor,
+  saved: number,
+  counts: Counts & { readonly prior: number },
+): void {
   const width = tensor.shape[1] ?? 1;
   const rows = viewFloats(arena, tensor);
   counts.known.forEach((known, row) => {
     const [m, n] = [counts.before[row]!, counts.batch[row]!];
-    if (m === 0 && n > 0) return;
-    const share = n / (m + n || 1);
+    if (m + counts.prior === 0 && n > 0) return;
+    const share = n / (m + n + counts.prior || 1);
     for (let k = 0, at = row * width; k < width; k++, at++) {
       const before = known < 0 ? 0 : arena.f32[saved / 4 + known * width + k]!;
       rows[at] = share === 0 ? before : before + share * (rows[at]! - before);
@@ -102,8 +110,8 @@ export function copyRatings(arena: Arena, data: Ratings): Ratings | undefined {
 }
 
 /**
- * Compares the batch with the saved model, before training. Returns a function that merges the trained model with the
- * saved one; undefined if the batch includes the earlier ratings. @throws ERR_CONFIG if they share no id
+ * Compares the batch with the saved model, before training. Returns the batch's share of all ratings, and a function that
+ * merges the trained model with the saved one; undefined if the batch includes the earlier ratings. @throws ERR_CONFIG if they share no id
  */
 export async function planUpdate(session: Session, from: TrainedModel<MfFacts>, data: Ratings) {
   const { arena } = session.host;
@@ -129,28 +137,34 @@ export async function planUpdate(session: Session, from: TrainedModel<MfFacts>, 
     item.before.every((m, row) => item.batch[row]! >= requiredCount(m));
   if (isIncluded) return undefined;
   const choices = await foldInChoices(session, from, data, { user: user.known, item: item.known });
-  const blendFactors = async (trained: TrainedModel<MfFacts>) => {
+  const share = data.count / (data.count + sum(saved.item));
+  const blendFactors = async (trained: TrainedModel<MfFacts>, prior: number) => {
     const isChoice = (name: string) => name.endsWith('Choices');
     const { tensors: all } = await replicateTensors(session, trained, (name) => !isChoice(name));
     const tensors = all.filter(({ name }) => !isChoice(name));
     for (const side of sides) {
       for (const name of [`${side}s`, `${side}Bias`]) {
         const tensor = findTensor({ tensors }, name);
-        if (tensor) blendRows(arena, tensor, loadTensor(arena, from, name), counts[side]);
+        if (tensor)
+          blendRows(arena, tensor, loadTensor(arena, from, name), { ...counts[side], prior });
       }
     }
     return tensors;
   };
-  return async (trained: TrainedModel<MfFacts>): Promise<TrainedModel<MfFacts>> => {
-    const tensors = isImplicitModel(from) ? trained.tensors : await blendFactors(trained);
+  const merge = async (trained: TrainedModel<MfFacts>): Promise<TrainedModel<MfFacts>> => {
+    const shrinkage = getFitSettings(trained).shrinkage / share;
+    const tensors = isImplicitModel(from)
+      ? trained.tensors
+      : await blendFactors(trained, shrinkage * (1 - share));
     const { choices: _, ...unranked } = trained.facts;
     const { mean } = getFitSettings(from);
     const facts = {
       ...unranked,
       ...(choices.length > 0 && { choices: getMfFacts(from).choices! }),
       ...(await mergeCountFacts(counts)),
-      fit: { ...getFitSettings(trained), ...(mean !== undefined && { mean }) },
+      fit: { ...getFitSettings(trained), shrinkage, ...(mean !== undefined && { mean }) },
     };
     return { ...trained, facts, tensors: [...tensors, ...choices] };
   };
+  return { share, merge };
 }
