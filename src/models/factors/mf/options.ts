@@ -71,7 +71,7 @@ export const options = {
     defaultText: '1 / the mean count',
   }),
   halfLife: number(
-    'with --time: the age at which an event counts half, in days for dates and Unix times',
+    'with times: the age at which an event counts half, in days for dates and Unix times',
     {
       above: 0,
       max: 1e38,
