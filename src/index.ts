@@ -104,7 +104,12 @@ export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './apps/api/input
 export type { ArrowTable, Columns, Data, Table } from './apps/api/inputs/rows.ts';
 export type { Row } from './models/anywhere/cells.ts';
 export type { Cell } from './data/convert/tables/cells.ts';
-export type { ItemRating, RatingFitOptions, RecommendOptions, ScoreOptions } from './apps/api/estimators/mf.ts';
+export type {
+  ItemRating,
+  RatingFitOptions,
+  RecommendOptions,
+  ScoreOptions,
+} from './apps/api/estimators/mf.ts';
 export type {
   RecommendAllOptions,
   Recommendation,
