@@ -96,6 +96,14 @@ export const baseSizeEstimate = (
   classes: labels === 'class' ? classes : [],
 });
 
+const listThresholds = ({ like }: SamplesOptions) =>
+  like?.schema?.features.flatMap((feature) =>
+    getThresholds(feature)?.length ? [[feature.to, getThresholds(feature)!] as const] : [],
+  );
+
+const incrementIndices = (session: Session, blocks: readonly SampleBlock[]) =>
+  session.steps(blocks.map(({ nonzeros: n, index: x }) => ({ op: 'i32_shift', n, delta: 1, x })));
+
 /** Loads libsvm files. Indices are 0-based if any index is 0, else 1-based. */
 export const loadLibsvm = (session: Session, probes: readonly Probe[], options: SamplesOptions) =>
   loadWithCoarseColumns(session, options, (coarse) => readLibsvm(session, probes, options, coarse));
@@ -115,9 +123,7 @@ async function readLibsvm(
     kind: 'libsvm' as const,
     ...allocateIndexOffsets(initialSession.arena, offsets),
     coarse: coarse && listCoarseIndices(coarse, offsets),
-    thresholds: like?.schema?.features.flatMap((feature) =>
-      getThresholds(feature)?.length ? [[feature.to, getThresholds(feature)!] as const] : [],
-    ),
+    thresholds: listThresholds(options),
     base: like === undefined ? (-1 as const) : like.base === 0 ? (0 as const) : (1 as const),
     columns: isTraining ? limits.columnsMax + 1 : like!.columns,
     labels,
@@ -139,10 +145,7 @@ async function readLibsvm(
   const columns = Math.max(like?.columns ?? 0, isTraining ? highest - base + 1 : 0);
   const merged = await assignClasses(session, { pieces, ...local }, options);
   // The kernel assumed 1-based indices, so correct them if they turn out to be 0-based.
-  const shifted = base === 0 && like === undefined ? local.blocks : [];
-  await session.steps(
-    shifted.map(({ nonzeros: n, index: x }) => ({ op: 'i32_shift', n, delta: 1, x })),
-  );
+  await incrementIndices(session, base === 0 && like === undefined ? local.blocks : []);
   const blocks = local.blocks.map(toSampleBlock);
   return {
     ...sampleDefaults,

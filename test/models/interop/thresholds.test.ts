@@ -95,7 +95,7 @@ test('thresholds: they outlast a warm start, and an export has them in float64 o
       const found = await (await P.load(join(folder, 'warm'))).predict(X);
       assert.ok(
         found.every((x, i) => Math.abs(x - y[i]!) < 0.1),
-        `${found}`,
+        found.join(),
       );
     }
     await P.convert(join(folder, 'warm'), join(folder, 'warm.onnx'));
@@ -104,13 +104,13 @@ test('thresholds: they outlast a warm start, and an export has them in float64 o
     const { prediction } = await runOnnx(readFileSync(join(folder, 'warm.onnx')), { day, noise });
     assert.ok(
       prediction!.every((x, i) => Math.abs(x - y[i]!) < 0.1),
-      `${prediction}`,
+      prediction!.join(),
     );
     await P.convert(join(folder, 'warm.onnx'), join(folder, 'again'));
     const again = await (await P.load(join(folder, 'again'))).predict(rows);
     assert.ok(
       again.every((x, i) => Math.abs(x - y[i]!) < 0.1),
-      `${again}`,
+      again.join(),
     );
     const refusal = await P.convert(join(folder, 'warm'), join(folder, 'warm.json')).catch(String);
     assert.match(refusal, /XGBoost would round the column "day".*export it to FILE.onnx/s);

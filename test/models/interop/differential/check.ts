@@ -34,7 +34,10 @@ function compare(route: string, { name, rows, outputs }: Draw, found: readonly u
     const own = typeof found[i] === 'number' ? [found[i]] : Array.from(found[i] as number[]);
     // XGBoost gives only the second of two probabilities.
     const isClose = own.every((x, k) => Math.abs(x - wanted.at(k - own.length)!) <= 2e-5 * size);
-    assert.ok(isClose, `${name}: ${route} gives ${own} for [${rows[i]!.join()}], not ${wanted}`);
+    assert.ok(
+      isClose,
+      `${name}: ${route} gives ${own.join()} for [${rows[i]!.join()}], not ${wanted.join()}`,
+    );
   });
 }
 

@@ -88,6 +88,14 @@ const placeholder: Source = { kind: 'number', input: 0, isInteger: false, fill: 
 const listUnused = (table: readonly TableColumn[], used: ReadonlyMap<number, unknown>) =>
   table.flatMap(({ name }, at) => (used.has(at) ? [] : [{ name, at, why: 'asked' as const }]));
 
+function listPrecise(table: readonly TableColumn[], features: readonly FeatureColumn[]) {
+  const isPrecise = (feature: FeatureColumn) =>
+    feature.kind === 'number' &&
+    feature.offset === undefined &&
+    (table[feature.at]!.isDouble || table[feature.at]!.isInteger);
+  return new Set(features.filter(isPrecise).map(({ to }) => to));
+}
+
 /** `coded`: true to encode categories as indices, which trees need, instead of one-hot. */
 export function planColumns(
   table: readonly TableColumn[],
@@ -146,14 +154,10 @@ export function planColumns(
     decimal: '.',
     dayFirst: true,
   };
-  const isPrecise = (feature: FeatureColumn) =>
-    feature.kind === 'number' &&
-    feature.offset === undefined &&
-    (table[feature.at]!.isDouble || table[feature.at]!.isInteger);
   return {
     schema,
     findCode,
-    precise: new Set(features.filter(isPrecise).map(({ to }) => to)),
+    precise: listPrecise(table, features),
     findFeature(source) {
       const feature = 'input' in source ? byPosition.get(source.input) : undefined;
       if (feature === undefined || !('input' in source)) return -1;
