@@ -16,7 +16,7 @@ test('output routes: every command has one', () => {
 
 /** Options whose path is only read. */
 const inputOption =
-  /^(vocabulary|stop-words|test|settings|secret|token-file|exclude-known|users|ratings|hosts|against|program)$/;
+  /^(vocabulary|stop-words|test|settings|secret|token-file|exclude-known|filter|users|ratings|hosts|against|program)$/;
 
 test('output routes: every option that names an output has one', () => {
   const missing = commandNames.flatMap((command) =>
