@@ -2,7 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadSamples } from '../../src/data/load-samples.ts';
-import { readCategories, maskCategories } from '../../src/jobs/evaluate/row-groups.ts';
+import { maskCategories } from '../../src/jobs/evaluate/row-groups.ts';
+import { readCategories } from '../../src/models/core/holdout/row-groups.ts';
 import { readColumn } from '../../src/engine/dataset/rows/columns.ts';
 import { put, startHost } from '../helpers/loading.ts';
 
