@@ -24,6 +24,8 @@ export function listFiles(path) {
     .flatMap((name) => listFiles(`${path}/${name}`));
 }
 
+export const listSources = (folder) => listFiles(folder).filter((path) => path.endsWith('.ts'));
+
 /** A hash of the names and contents of files and folders, and of `settings`. */
 export function hashInputs(paths, settings = null) {
   const hash = createHash('sha256').update(JSON.stringify(settings));

@@ -3,7 +3,7 @@
 // planned before there are kernels to call, and for sizes beyond 32 bits.
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { hashInputs, listFiles, runStep, writeIfChanged } from '../incremental.mjs';
+import { hashInputs, listFiles, listSources, runStep, writeIfChanged } from '../incremental.mjs';
 import { root } from '../setup.mjs';
 import { listKernels } from './arguments.mjs';
 import { unoptimized } from './compile.mjs';
@@ -14,7 +14,7 @@ const generatorFiles = ['bindings', 'declarations', 'size-functions'].map(
 );
 
 async function generateBindings() {
-  const sources = listFiles('assembly').filter((path) =>
+  const sources = listSources('assembly').filter((path) =>
     readFileSync(join(root, path), 'utf8').includes('@binding'),
   );
   if (sources.length === 0) return [];

@@ -1,7 +1,7 @@
 // Writes assembly/index.ts, the entry of the main module: it exports every kernel in assembly/.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { listFiles, writeIfChanged } from '../incremental.mjs';
+import { listSources, writeIfChanged } from '../incremental.mjs';
 import { root } from '../setup.mjs';
 import { parseFunctions } from './signatures.mjs';
 
@@ -12,7 +12,7 @@ const otherModules = /^assembly\/(bench|distances|pages|profile|tiles)\//;
 const isKernel = (name) => name.includes('_') || ['cholesky', 'gemm'].includes(name);
 
 export function writeKernelEntry() {
-  const sources = listFiles('assembly').filter((path) => !otherModules.test(path));
+  const sources = listSources('assembly').filter((path) => !otherModules.test(path));
   const lines = sources.flatMap((path) => {
     const source = path.slice('assembly/'.length, -'.ts'.length);
     const functions = parseFunctions(source, readFileSync(join(root, path), 'utf8'));

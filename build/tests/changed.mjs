@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { transformSync } from 'esbuild';
 import { collectImports, listImports } from '../imports.mjs';
-import { listFiles } from '../incremental.mjs';
+import { listSources } from '../incremental.mjs';
 import { root } from '../setup.mjs';
 import { findCovering, readCoverage } from './coverage.mjs';
 import { withParser } from './declarations.mjs';
@@ -41,7 +41,6 @@ function listDifferences(before, after) {
   return [...names].filter((name) => joinCode(before, name) !== joinCode(after, name));
 }
 
-const listSources = (folder) => listFiles(folder).filter((path) => path.endsWith('.ts'));
 const escape = (text) => text.replace(/[^\w/-]/g, '\\$&');
 const matchWords = (words) => new RegExp(`(?<!\\w)(${words.map(escape).join('|')})(?!\\w)`);
 const orElse = (names, fallback) => (names.length > 0 ? names : fallback());
