@@ -135,12 +135,16 @@ function toEpochDays(parts: DateParts, isMonthFirst = false): number {
   return exists ? date.getTime() / DAY_MS + fraction : NaN;
 }
 
+/** Days since 1970, for a Unix time in the unit that puts it between 1973 and 2201; NaN if none does. */
+export function convertUnixTime(time: number): number {
+  const unit = [1, 1e3, 1e6, 1e9].findLast((scale) => time >= 1e8 * scale) ?? NaN;
+  return time / unit > 7.3e9 ? NaN : time / unit / 86400;
+}
+
 /** Parses a numeric date: a spreadsheet's serial day (36954), or Unix time (983664000) in s, ms, µs or ns. */
 function parseNumericDate(text: string): number {
   const x = PLAIN_NUMBER.test(text) ? Number(text) : NaN;
-  if (x >= 1e4 && x < 1e5) return x - 25569;
-  const unit = [1, 1e3, 1e6, 1e9].findLast((scale) => x >= 1e8 * scale) ?? NaN;
-  return x / unit > 7.3e9 ? NaN : x / unit / 86400;
+  return x >= 1e4 && x < 1e5 ? x - 25569 : convertUnixTime(x);
 }
 
 /** 01/03/04 with the year first. */

@@ -5,6 +5,7 @@ import { maxBy, minBy, sumBy } from '../../base/lists.ts';
 import { msg, type Message } from '../../base/message.ts';
 import type { Ratings } from '../../engine/dataset/dataset.ts';
 import { allocateRatingReader, listColumns } from '../../engine/dataset/rows/rating-reader.ts';
+import { convertUnixTime } from '../cells/dates.ts';
 import { MIN_TIMESTAMP } from '../probe/roles.ts';
 import { gatherShards, type Session } from './session.ts';
 
@@ -21,7 +22,9 @@ export function chooseTimeConversion(minimum: number, maximum: number) {
   if (!(maximum >= 10 * MIN_TIMESTAMP || minimum >= MIN_TIMESTAMP)) return undefined;
   // The year 9999 is below 3e11 seconds.
   const perSecond = [1, 1e3, 1e6].find((unit) => maximum < 3e11 * unit) ?? 1e9;
-  return (time: number) => time / (86_400 * perSecond);
+  const convert = (time: number) => time / (86_400 * perSecond);
+  const hasMixedUnits = minimum < MIN_TIMESTAMP * perSecond && convertUnixTime(minimum) > 0;
+  return hasMixedUnits ? (time: number) => convertUnixTime(time) || convert(time) : convert;
 }
 
 function forEachBlock(

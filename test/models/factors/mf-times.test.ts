@@ -106,7 +106,8 @@ test('every form of a time gives the same model, from rows and from a file', asy
   const line = '@form.csv --implicit --time day --half-life 7 --max-iter 1 --test @form.csv';
   write('form.csv', formatCsv(rows));
   const { hash } = await train(line);
-  for (const [name, spell] of Object.entries({ ...forms, Date: toDate })) {
+  const mixedUnits = (day) => day * (day % 2 ? 86_400 : 86_400_000);
+  for (const [name, spell] of Object.entries({ ...forms, mixedUnits, Date: toDate })) {
     const time = rows.map(({ day }) => spell(day)) as string[];
     assert.equal((await create(options).fit(rows, { time })).tensor('items'), items, name);
     if (name === 'Date') continue;
@@ -161,6 +162,15 @@ test('updates of a saved model move its trends, and need times', async () => {
   write('batch.csv', formatCsv(past.slice(3000)));
   const line = '@batch.csv --implicit --warm-start @model';
   assert.is((await train(line, [1, 1])).hash, (await train(`${line} --time day`)).hash);
+});
+
+test('an update with one wild time does not stop the trends', async () => {
+  const options = { halfLife: 7 };
+  const first = await create(options).fit(past.slice(0, 3000), byDay);
+  const wild = await create({ warmStart: first }).fit([{ ...past[0], day: 47_000 }]);
+  const findBest = async (warmStart) =>
+    (await (await create({ warmStart }).fit(past.slice(3000))).recommend('new'))[0].item;
+  assert.is(await findBest(wild), await findBest(first));
 });
 
 test.run();

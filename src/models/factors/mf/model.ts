@@ -129,7 +129,9 @@ async function trainWithTimes(
   const { arena } = session.host;
   const { data, from, options } = request;
   const saved = from?.facts.recency;
-  const latest = Math.max(timeline.latest, saved?.latest ?? -Infinity);
+  // A batch may be too small to show that a time is wild, so each event advances the model by at most a half-life.
+  const reach = saved ? saved.latest + data.count * options.halfLife! : Infinity;
+  const latest = Math.max(Math.min(timeline.latest, reach), saved?.latest ?? -Infinity);
   const recency = { halfLife: options.halfLife!, latest };
   const sales = await countSales(session, data, { ...recency, minRating });
   const weigh = options.implicit ? createDecay(recency, timeline.sample) : undefined;
