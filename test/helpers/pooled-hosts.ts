@@ -1,15 +1,19 @@
 // Hosts without threads that reuse memories and kernels, which take longer to set up than a small job takes to run.
 import { limits } from '../../src/base/limits.ts';
 import { createMemory } from '../../src/engine/memory/arena.ts';
-import { compileKernels, type KernelVariant } from '../../src/engine/memory/kernels.ts';
+import {
+  compileKernels,
+  type KernelModule,
+  type KernelVariant,
+} from '../../src/engine/memory/kernels.ts';
 import type { HostOptions } from '../../src/engine/supervisor/host.ts';
 import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 
-const modules = new Map<KernelVariant, WebAssembly.Module>();
+const modules = new Map<KernelVariant, KernelModule>();
 /** By variant, because a memory keeps only the instance of its last module. */
 const idleMemories: Partial<Record<KernelVariant, WebAssembly.Memory[]>> = {};
 
-export function getKernels(variant: KernelVariant): WebAssembly.Module {
+export function getKernels(variant: KernelVariant): KernelModule {
   if (!modules.has(variant)) modules.set(variant, compileKernels(variant));
   return modules.get(variant)!;
 }

@@ -138,7 +138,7 @@ async function trainOnFile(
     out,
     threads: 1,
     options,
-    ...(shop.hasTimes && { time: time! }),
+    ...(shop.hasTimes && { time }),
   });
   return library.load(out, library.MatrixFactorization);
 }

@@ -192,7 +192,10 @@ export const drawMedlda: DrawProblem = (random, maxRows) => {
     format: layout.format,
     score(_, folder) {
       const read = (name: string) => readFileSync(join(folder, name));
-      const model = open(JSON.parse(read('model.json').toString()), read('weights.safetensors'));
+      const model = open(
+        JSON.parse(read('model.json').toString()) as object,
+        read('weights.safetensors'),
+      );
       return countErrors(test.map(({ words }) => model.predict(words.map(toWord).join(' '))));
     },
     baseline() {

@@ -24,7 +24,7 @@ export const getLink = (ctx: object): Link => (Reflect.get(ctx, linkKey) ?? {}) 
 const replicableKey = Symbol.for('perpetuum.replicable');
 
 /**
- * Declares that every host can run a copy of the schedule (runtime/scheduled/replicated.ts). The program has no tables and no pipeline,
+ * Declares that every host can run a copy of the schedule. The program has no tables and no pipeline,
  * and its schedule reads only what all hosts have: the options, the replies, and the bytes that pushes have shared or all-reduced.
  * A clock with work for fewer than all workers computes only on such bytes, and every host repeats it on its own first workers.
  */

@@ -156,13 +156,10 @@ export async function readTrainingData(
       const validationContext = reading.ignoresValidationWeights
         ? { ...readContext, rowColumns: undefined }
         : readContext;
+      const numbered = await numberPairRows(readContext, both.data, job);
       return {
         ...both,
-        data: await addJobTimes(
-          readContext,
-          await numberPairRows(readContext, both.data, job),
-          job,
-        ),
+        data: await addJobTimes(readContext, numbered, job),
         validation: await readValidation(validationContext, job.options, both.data),
       };
     },

@@ -29,7 +29,7 @@ function assertClose(found: ArrayLike<number> | number, expected: ArrayLike<numb
   const [a, b] = [found, expected].map((x) => (typeof x === 'number' ? [x] : Array.from(x)));
   assert.ok(
     a!.length === b!.length && a!.every((x, k) => Math.abs(x - b![k]!) <= 1e-6 * (1 + Math.abs(x))),
-    `${a} and ${b}`,
+    `${String(a)} and ${String(b)}`,
   );
 }
 

@@ -47,7 +47,7 @@ test('a model trains without such a field, and predicts with it kept', async () 
   await P.train({ ...job, table: { drop: ['cart'] } });
   const kept = join(folder, 'kept.jsonl');
   await perpetuum(['predict', out, data, '--keep', 'cart,cart.sku4999', '--out', kept]);
-  const last = JSON.parse(readFileSync(kept, 'utf8').trimEnd().split('\n').at(-1)!);
+  const last = JSON.parse(readFileSync(kept, 'utf8').trimEnd().split('\n').at(-1));
   assert.equal([last.cart, last['cart.sku4999']], [{ sku4999: 1 }, 1]);
   assert.equal((await P.readTable(data, { columns: ['total'] })).length, orders.length);
 });

@@ -57,7 +57,7 @@ test('trends follow their formula, and a new user is fitted to the factors witho
   const mean = pairs.reduce((sum, { rating }) => sum + rating, 0) / pairs.length;
   const sales = pairs.filter(({ rating }) => rating >= mean);
   const weigh = (rows) =>
-    rows.reduce((sum, { day }) => sum + 2 ** ((day - past.at(-1)!.day) / 5), 0);
+    rows.reduce((sum, { day }) => sum + 2 ** ((day - past.at(-1).day) / 5), 0);
   const [before, after] = [plain.tensor('itemChoices')!, timed.tensor('itemChoices')!];
   for (const item of [10, 70, 100]) {
     const own = sales.filter((row) => row.item === item);

@@ -154,7 +154,7 @@ test('costs choose the threshold of a replay again if its probabilities may diff
     writeFileSync(path, [Object.keys(data[0]!), ...data.map(Object.values)].join('\n'));
     const train = async (out: string, more: object) => {
       await P.train({ model: 'logistic', data: path, out: join(folder, out), threads: 1, ...more });
-      return ((await P.load(join(folder, out))) as P.ClassificationModel).threshold;
+      return (await P.load<P.ClassificationModel>(join(folder, out))).threshold;
     };
     const [{ costs }, options] = [own, { C: 1e-4 }];
     const [strong, weak] = [

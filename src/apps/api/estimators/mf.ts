@@ -371,7 +371,7 @@ async function readEvents(
   const listed = isList ? { column: '', values: copyArray(time as ArrayLike<unknown>) } : undefined;
   const saved = (findWarmStart(params, mf.name) as Fitted<MfFacts> | undefined)?.facts.columns
     ?.time;
-  const column = isList ? undefined : ((time as string | undefined) ?? saved);
+  const column = isList ? undefined : (time ?? saved);
   const arrays = await readRatings(ratings, { ...params, withRatings: true, time: column });
   if (typeof time === 'string' && arrays.times === undefined && arrays.users.length > 0)
     throw configError('time must name a column of the ratings', `"${time}"`);

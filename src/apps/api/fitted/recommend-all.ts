@@ -139,7 +139,7 @@ export const listKeys = {
 export const listIds = (ids: AnyId | Iterable<AnyId> = []): AnyId[] =>
   typeof ids === 'object' && ids !== null && Symbol.iterator in ids && !Buffer.isBuffer(ids)
     ? [...ids]
-    : [ids as AnyId];
+    : [ids];
 
 /** The rows of the items that are in `exclude`, or that `filter` refuses. @throws ERR_CONFIG */
 export async function listExcludedItems<Item>(

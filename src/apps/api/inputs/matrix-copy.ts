@@ -31,7 +31,7 @@ type CopyPlan = {
   readonly offsets: readonly ColumnOffset[];
   /** True if the model takes NaN as a missing value. */
   readonly allowsNaN: boolean;
-  /** By column, for a model that has some: see data/cells/thresholds.ts. */
+  /** By column, for a model that compares in float64. */
   readonly rounders?: readonly (Rounder | undefined)[] | undefined;
   /** See `SamplesOptions`. */
   readonly sharesOnes?: boolean | undefined;

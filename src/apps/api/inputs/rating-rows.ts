@@ -149,28 +149,32 @@ type ReadOptions = {
   readonly time?: string | undefined;
 };
 
+type KeySource = {
+  readonly listKeys: () => readonly string[];
+  readonly has: (key: string) => boolean;
+  readonly isUnnamed?: boolean;
+};
+
+function findKeys({ withRatings, time }: ReadOptions, { listKeys, has, isUnnamed }: KeySource) {
+  const timeKey = time === undefined || has(time) ? time : findColumnName(listKeys(), time);
+  const listOthers = () => listKeys().filter((key) => key !== timeKey);
+  // A file without a header has the user, the item and the rating first.
+  const keys = isUnnamed
+    ? [...listOthers(), ''].slice(0, withRatings ? 3 : 2)
+    : chooseKeys(listOthers, has, withRatings);
+  const lacksRatings = withRatings && !isUnnamed && !has(keys[2]!);
+  return { keys, timeKey, warning: lacksRatings ? warnOfUnusedAmount(listOthers()) : undefined };
+}
+
 /** Reads the columns of a table that ratings need, and no other. */
-function createRatingReader({ signal, withRatings, time }: ReadOptions) {
+function createRatingReader(options: ReadOptions) {
   const lists = [createValueList(), createValueList(), createValueList()] as const;
   const times = createValueList();
-  const pace = createPacer(signal);
+  const pace = createPacer(options.signal);
   let [count, hasRatings] = [0, false];
   let keys: readonly string[] | undefined;
   let warning: string | undefined;
   let timeKey: string | undefined;
-  const findKeys = (
-    listKeys: () => readonly string[],
-    has: (key: string) => boolean,
-    isUnnamed = false,
-  ) => {
-    if (time !== undefined) timeKey = has(time) ? time : findColumnName(listKeys(), time);
-    const listOthers = () => listKeys().filter((key) => key !== timeKey);
-    // A file without a header has the user, the item and the rating first.
-    if (isUnnamed) return [...listOthers(), ''].slice(0, withRatings ? 3 : 2);
-    const found = chooseKeys(listOthers, has, withRatings);
-    if (withRatings && !has(found[2]!)) warning = warnOfUnusedAmount(listOthers());
-    return found;
-  };
   const context = { convert: createConverter() };
   const add = (read: (role: number) => unknown) => {
     for (let role = 0; role < keys!.length; role++) {
@@ -187,19 +191,21 @@ function createRatingReader({ signal, withRatings, time }: ReadOptions) {
       if (typeof row !== 'object' || row === null) {
         throw configError(`ratings[${count}] must be an object with a user and an item`, row);
       }
-      keys ??= findKeys(
-        () => Object.keys(toRecord(row)),
-        (key) => lookUpColumn(row, key) !== undefined,
-      );
+      if (keys === undefined)
+        ({ keys, timeKey, warning } = findKeys(options, {
+          listKeys: () => Object.keys(toRecord(row)),
+          has: (key) => lookUpColumn(row, key) !== undefined,
+        }));
       if (timeKey !== undefined) times.push(lookUpColumn(row, timeKey, keepingDates));
       return add((role) => lookUpColumn(row, keys![role]!, context));
     },
     addChunk({ rows, names, open }: ColumnChunk) {
-      keys ??= findKeys(
-        () => names,
-        (key) => names.includes(key),
-        hasNoHeader(names),
-      );
+      if (keys === undefined)
+        ({ keys, timeKey, warning } = findKeys(options, {
+          listKeys: () => names,
+          has: (key) => names.includes(key),
+          isUnnamed: hasNoHeader(names),
+        }));
       const openKey = (key = '') =>
         key && names.includes(key) ? open(names.indexOf(key)) : undefined;
       const [columns, timeColumn] = [keys.map((key) => openKey(key)), openKey(timeKey)];
