@@ -18,7 +18,7 @@ export const writeWideTilesSetting = (setting: string): void =>
 
 export const getNodeVersion = () => Number.parseInt(process.versions.node);
 
-/** Earlier versions accept the flag, but gain nothing from it. */
+/** Earlier versions accept the flag, but gain nothing from it. Browsers have no `arch`. */
 const hasRevectorizer = () =>
   process.arch === 'x64' &&
   getNodeVersion() >= testedNodeVersions[0]! &&
@@ -30,7 +30,7 @@ export const isRevectorizing = (): boolean =>
 
 /** True if this Node.js is one whose processes may get the flag. */
 export const canRevectorize = (): boolean =>
-  testedNodeVersions.includes(getNodeVersion()) && hasRevectorizer();
+  hasRevectorizer() && testedNodeVersions.includes(getNodeVersion());
 
 /** Flags belong to the whole process, so only its main thread changes them. */
 export const canRevectorizeModule = (): boolean =>
