@@ -219,7 +219,7 @@ async function readMerged(
   const { repeated, returned, ...ratings } = merged;
   if (!data.hasTimes) ratings.blocks = ratings.blocks.map(({ time: _, ...block }) => block);
   const rowCounts = skipRows(data.rowCounts, { mergedPair: repeated, returnedPurchase: returned });
-  requireRows(ratings.count, probes[0].path);
+  requireRows(ratings.count, probes[0].path, rowCounts);
   return { ...data, ...ratings, seen, rowCounts, notes: describeMerge(merged, mergeMode) };
 }
 

@@ -17,7 +17,13 @@ import type { Format, Probes } from '../probe/shapes.ts';
 import { isSharded, type Session } from './session.ts';
 import { removeStaleFolders } from '#node/base/stale-folders';
 import { sumBy } from '../../base/lists.ts';
-import { checkRowLimit, sumRowCounts } from '../../base/row-counts.ts';
+import {
+  checkRowLimit,
+  countSkipped,
+  formatRowCounts,
+  sumRowCounts,
+  type RowCounts,
+} from '../../base/row-counts.ts';
 import { distinctLabels, gatherLabels } from './labels.ts';
 import {
   countTypedRows,
@@ -339,7 +345,12 @@ export async function parseFiles(
 }
 
 /** Called after a pass, before its 32-bit counts are merged. @throws ERR_DATA without rows, ERR_LIMIT for too many */
-export function requireRows(rows: number, path: string): void {
+export function requireRows(rows: number, path: string, counts?: RowCounts): void {
   checkRowLimit(path, rows);
+  if (rows === 0 && counts && countSkipped(counts.skipped) > (counts.skipped.comment ?? 0))
+    throw new SystemError(
+      'ERR_DATA',
+      `${path}: at least one row must be usable, but all were skipped; found ${formatRowCounts(counts)}`,
+    );
   if (rows === 0) throw positionedError(path, 1, 1, 'the file has no rows', 'the end of the file');
 }

@@ -93,7 +93,7 @@ export async function readTextIds(
   const { plans, tables } = await createTextIdPlans(session, probes, options, timed);
   const parsed = await parseRatings(session, plans);
   const skipped = await reportSkippedLines(session, plans, parsed);
-  requireRows(parsed.rows, probes[0].path);
+  requireRows(parsed.rows, probes[0].path, parsed.rowCounts);
   const indexSide = async (side: Side) => {
     const ids = listIdColumns(parsed.pieces, side);
     if (options.like === undefined) return assignIdIndices(session, tables[side], ids, parsed.rows);

@@ -59,7 +59,7 @@ export async function completeShare(
   parsed: ParsedFiles & { readonly width?: number },
 ): Promise<ParsedShare> {
   const { rows, pieces, extent, width: columns = Math.max(extent.highest, 1) } = parsed;
-  requireRows(rows, plans[0]?.probe.path ?? '');
+  requireRows(rows, plans[0]?.probe.path ?? '', parsed.rowCounts);
   const entries = parsed.isSparse ? parsed.nonzeros : rows * columns;
   const rule = session.partitionRule;
   if (rule) rule.count ??= rule.choose({ entries, columns });

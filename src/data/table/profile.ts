@@ -115,7 +115,7 @@ async function addTextsOnThreads({ pool, askEach }: Session, chunks: readonly Te
 async function computeProfile(session: Session, probes: Probes, options: ProfileOptions) {
   const plans = await planProfile(session, probes, options);
   const parsed = await parseFiles(session, plans, 'shared');
-  requireRows(parsed.rows, probes[0].path);
+  requireRows(parsed.rows, probes[0].path, parsed.rowCounts);
   const columns = await mergeColumnStats(
     asCsvShape(probes[0]),
     parsed,

@@ -40,4 +40,10 @@ test('predict: each cell is read once, and each target has its own classes', asy
   await assertRefused(strict, 'must be one of', 'ERR_DATA');
 });
 
+test('if no row has all targets, the refusal says why rows were skipped', async () => {
+  const halves = rows.map((row, i) => ({ ...row, [i % 2 ? 'size' : 'isNew']: null }));
+  const fit = () => new P.GaussianNB({ threads: 1 }).fitTargets(halves, targets);
+  await assertRefused(fit, '80 skipped (missing label: 80)', 'ERR_DATA');
+});
+
 test.run();
