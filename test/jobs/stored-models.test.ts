@@ -56,7 +56,7 @@ const correctNdcg = (answer: string) => answer.replace('0.9329484106270806', '0.
 /** The releases reported errors for implicit feedback, which has only ranking metrics. */
 const dropMetrics = (asked: string, answer: string) =>
   /evaluate implicit|^1e4a981\/mf-implicit/.test(asked)
-    ? answer.replace(/"metrics":\{.*?\}/, '')
+    ? answer.replace(/"metrics":\{.*?\}/, '"metrics":{}')
     : answer;
 
 /** The releases ran the program that a model names. A command has to name it, too. */

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { limits } from '../../src/base/limits.ts';
 import { sumBy, upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { sampleDefaults } from '../../src/engine/dataset/dataset.ts';
@@ -45,7 +46,8 @@ const measureClickBytes = (line: string, hosts: number, missing = 0) =>
     return ((await measurePeak(4)) - (await measurePeak(2))) / (2 * rows);
   });
 
-// These few columns stand for millions, whose vectors are sharded.
+// These few columns stand for millions, whose vectors are sharded, and whose rows are too many to exchange often.
+Object.assign(limits, { replicaCheapBytes: 0 });
 Object.assign(shardedColumns, { always: shardedColumns.min });
 
 const fm = 'fm FILE --n-components 4 --lambda 0.2 --max-iter 1';
