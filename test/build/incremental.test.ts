@@ -32,6 +32,7 @@ test('build: kernels follow the files that they import, and a full build replace
     for (const path of [
       'assembly/profile/limits.ts',
       'assembly/pages/index.ts',
+      'assembly/tiles/index.ts',
       'assembly/distances/index.ts',
     ])
       write(path, '');
