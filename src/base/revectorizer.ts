@@ -16,9 +16,10 @@ export const readWideTilesSetting = (): string | undefined =>
 export const writeWideTilesSetting = (setting: string): void =>
   void (process.env[wideTilesVariable] = setting);
 
-export const getNodeVersion = () => Number.parseInt(process.versions.node);
+/** NaN in a browser. */
+export const getNodeVersion = () => Number.parseInt(process.versions?.node);
 
-/** Earlier versions accept the flag, but gain nothing from it. Browsers have no `arch`. */
+/** Earlier versions accept the flag, but gain nothing from it. */
 const hasRevectorizer = () =>
   process.arch === 'x64' &&
   getNodeVersion() >= testedNodeVersions[0]! &&

@@ -44,7 +44,7 @@ const first: Readonly<Record<string, Training>> = {
   'elastic-net': { line: 'elastic-net numbers.csv --loss huber --path 9', isUpgraded: true },
   kmeans: { line: 'kmeans classes.csv --n-clusters 5 --tol 0 --n-init 3' },
   lasso: { line: 'lasso numbers.csv --path 9 --alpha-ratio 0.01' },
-  lda: { line: 'lda texts.tsv --n-components 8 --max-iter 6' },
+  lda: { line: 'lda texts.tsv --n-components 8 --max-iter 6', defaults: '--optimize-interval 0' },
   logistic: { line: 'logistic classes.csv --lambda 1e-4' },
   medlda: { line: 'medlda texts.tsv --n-components 4 --max-iter 6' },
   mf: { line: 'mf ratings.csv --n-components 5 --max-iter 7' },
@@ -72,12 +72,14 @@ const first: Readonly<Record<string, Training>> = {
   'random-forest': { line: 'random-forest classes.csv --n-estimators 40' },
   'sparse-coding': {
     line: 'sparse-coding wide.csv --n-components 3 --max-iter 6 --tol 0',
+    defaults: '--alpha 1',
     near: 1e-6,
   },
   svm: { line: 'svm classes.csv --tol 1e-9' },
   svr: { line: 'svr numbers.csv --tol 1e-9 --partitions 2' },
   'on-hosts/lda': {
     line: 'lda texts.tsv --n-components 8 --max-iter 6',
+    defaults: '--optimize-interval 0',
     threads: [2, 1],
     partitions: 16,
   },
@@ -89,6 +91,7 @@ const first: Readonly<Record<string, Training>> = {
   },
   'in-files/lda': {
     line: 'lda texts.tsv --n-components 8 --max-iter 6',
+    defaults: '--optimize-interval 0',
     threads: [2, 1],
   },
   'in-files/mf': {
@@ -149,6 +152,7 @@ const second: Readonly<Record<string, Training>> = {
   },
   'two-hosts-lda-in-files': {
     line: 'lda texts.tsv --n-components 8 --max-iter 6',
+    defaults: '--optimize-interval 0',
     threads: twoHosts,
   },
 };
