@@ -151,7 +151,8 @@ test('small: a command loads only the code of its model', () => {
   assert.ok(share <= 0.3, `${share} of the source of all models`);
   // `map` declares its options by the tables of its models.
   const tables = /^((cluster-map|hdbscan|umap)\/options|neighbours\/metric)\.ts$/;
-  const isParser = (name: string) => /^(core\/options|traits)\//.test(name) || tables.test(name);
+  const isParser = (name: string) =>
+    /^(core\/options\/|core\/settings\/sources|traits\/)/.test(name) || tables.test(name);
   const forHelp = listLoadedModelFiles('train', '--help').filter((name) => !isParser(name));
   assert.ok(forHelp.length <= 8, `help trains nothing: ${forHelp.join()}`);
 });
