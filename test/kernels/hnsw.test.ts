@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
 import { choiceBytes } from '../../src/engine/memory/bindings/hnsw/insert.ts';
-import { ALLOWED, REFUSED } from '../../src/engine/memory/bindings/hnsw/search.ts';
+import { ALLOWED, LIVE, REFUSED, RETIRED } from '../../src/engine/memory/bindings/hnsw/search.ts';
 import { ARRIVED, GAVE_UP } from '../../src/engine/memory/bindings/hnsw/walk.ts';
 import {
   createSearcher,
@@ -105,6 +105,36 @@ onEveryBuild('hnsw_chain: equal points form chains, also where one has −0', (l
   const chains = upTo(count).map((i) => next[i] ?? -1);
   assert.equal([...lab.i32(space.copies, count)], chains);
   lab.check('hnsw_chain');
+});
+
+onEveryBuild('hnsw_equal: only equal points are equal', (lab) => {
+  const points = drawPoints(5);
+  [points[7], points[8]] = [points[3]!, points[3]!.with(4, 500)];
+  const { search } = openSearch(lab, points);
+  const equal = upTo(count).filter((i) => lab.kernels.hnsw_equal(3, i, search.at));
+  assert.equal(equal, [3, 7]);
+});
+
+onEveryBuild('hnsw_repair: links to deleted nodes are replaced, and the others stay', (lab) => {
+  const { space, search } = buildGraph(lab, drawPoints(5), 1);
+  const isLive = (i: number) => i % 5 !== 2;
+  const states = Uint8Array.from(upTo(count), (i) => (isLive(i) ? LIVE : RETIRED));
+  search.set({ states: lab.input(states) });
+  const readLinks = (i: number) =>
+    [...lab.i32(space.links + 8 * m * i, 2 * m)].filter((link) => link >= 0);
+  const live = upTo(count).filter(isLive);
+  const before = upTo(count).map(readLinks);
+  assert.not.ok(live.every((i) => before[i]!.every(isLive)));
+  for (const i of live) lab.kernels.hnsw_repair(i, search.at);
+  for (const i of live) {
+    const links = readLinks(i);
+    assert.ok(links.every(isLive) && links.length >= before[i]!.length, `${i}`);
+    assert.ok(
+      before[i]!.filter(isLive).every((link) => links.includes(link)),
+      `${i}`,
+    );
+  }
+  lab.check('hnsw_repair');
 });
 
 onEveryBuild('hnsw_link: the links of the diversity heuristic, in any division', (lab) => {

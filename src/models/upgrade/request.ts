@@ -5,7 +5,7 @@ import type { LooseModel, Session, TrainRequest } from '../core/model.ts';
 import { kebabCase, resolveOptions, type OptionTable } from '../core/options/options.ts';
 import type { SettingMap } from '../core/settings/settings.ts';
 import { upgradeElasticNet, upgradeLinear, upgradeMlr, upgradeSvm, upgradeSvr } from './linear.ts';
-import { upgradeDml, upgradeFm, upgradeNmf, upgradePca } from './factors.ts';
+import { upgradeDml, upgradeFm, upgradeMf, upgradeNmf, upgradePca } from './factors.ts';
 import { upgradeNet } from './nets.ts';
 import { upgradeLda } from './topics.ts';
 import { listSharedSettings, upgradeRows } from './shared.ts';
@@ -22,6 +22,7 @@ const upgraders: Readonly<Record<string, Upgrader<never, never>>> = {
   lasso: upgradeLinear,
   lda: upgradeLda,
   logistic: upgradeLinear,
+  mf: upgradeMf,
   mlr: upgradeMlr,
   nmf: upgradeNmf,
   pca: upgradePca,

@@ -35,6 +35,8 @@ export const trainingChanges = [
   'dividedCounts',
   // The trial of fm has a patience of several epochs.
   'fmPatience',
+  // An update of mf fits its batch with a share of the shrinkage.
+  'sharedShrinkage',
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */

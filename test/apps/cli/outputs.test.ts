@@ -73,7 +73,7 @@ const collisions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   map: { 'page out': 'F' },
   recommend: {
     out: 'm --users F',
-    'users ratings exclude-known program': 'm --user 1 --out F',
+    'users ratings filter exclude-known program': 'm --user 1 --out F',
     secret: 'm --all-users --out ./',
   },
   view: { out: 'F' },

@@ -85,7 +85,10 @@ async function trainFactors(session: Session, request: MfRequest) {
   checkShape(from, 'nComponents', nComponents);
   checkShape(from, 'bias', bias);
   const { copyRatings, planUpdate } = await import('./update.ts');
-  const update = await planUpdate(session, from, data);
+  const update = await planUpdate(session, from, {
+    data,
+    sharesShrinkage: request.options.sharesShrinkage,
+  });
   if (update === undefined) return trainAnew({ ...request, from });
   checkShape({ facts: { implicit: isImplicitModel(from) } }, 'implicit', implicit);
   if (request.from.facts.recency && !data.hasTimes)

@@ -122,7 +122,10 @@ export type Chosen = { readonly implicit: boolean; readonly solver: Solver } & R
     number
   >
 > &
-  Readonly<Record<'lambda' | 'halfLife', number | undefined>>;
+  Readonly<Record<'lambda' | 'halfLife', number | undefined>> & {
+    /** False in a checkpoint of an earlier release. */
+    readonly sharesShrinkage?: boolean;
+  };
 
 /** `isUpdate`: see `RowsOptions`. */
 export type MfRequest = TrainRequest<Ratings, Resolved<MfOptionValues, Chosen>, MfFacts> & {

@@ -113,7 +113,14 @@ export function copyRatings(arena: Arena, data: Ratings): Ratings | undefined {
  * Compares the batch with the saved model, before training. Returns the batch's share of all ratings, and a function that
  * merges the trained model with the saved one; undefined if the batch includes the earlier ratings. @throws ERR_CONFIG if they share no id
  */
-export async function planUpdate(session: Session, from: TrainedModel<MfFacts>, data: Ratings) {
+export async function planUpdate(
+  session: Session,
+  from: TrainedModel<MfFacts>,
+  {
+    data,
+    sharesShrinkage = true,
+  }: { readonly data: Ratings; readonly sharesShrinkage?: boolean | undefined },
+) {
   const { arena } = session.host;
   const batch = await countRatings({ arena, world: session.world }, data);
   const defaultCount = Math.ceil(data.count / batch.item.filter((count) => count > 0).length);
@@ -137,7 +144,7 @@ export async function planUpdate(session: Session, from: TrainedModel<MfFacts>, 
     item.before.every((m, row) => item.batch[row]! >= requiredCount(m));
   if (isIncluded) return undefined;
   const choices = await foldInChoices(session, from, data, { user: user.known, item: item.known });
-  const share = data.count / (data.count + sum(saved.item));
+  const share = sharesShrinkage ? data.count / (data.count + sum(saved.item)) : 1;
   const blendFactors = async (trained: TrainedModel<MfFacts>, prior: number) => {
     const isChoice = (name: string) => name.endsWith('Choices');
     const { tensors: all } = await replicateTensors(session, trained, (name) => !isChoice(name));
