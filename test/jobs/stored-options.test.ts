@@ -41,8 +41,9 @@ async function saveOptions(line: string): Promise<ModelOptions> {
 }
 
 test('every model stores its defaults under the released names and values', () => {
-  // A rule chooses this default, so only the facts store it.
-  const isChosen = (model: string, name: string) => model === 'sparse-coding' && name === 'lambda';
+  // Rules choose these defaults, so only the facts and settings store them.
+  const isChosen = (model: string, name: string) =>
+    ['sparse-coding lambda', 'lda optimize-interval'].includes(`${model} ${name}`);
   for (const { model, options } of released)
     assert.equal(
       toStoredOptions(model, listDefaults(specsFor(model))),

@@ -10,6 +10,7 @@ import { findNearestWord } from '../../../src/base/suggest.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import type { JobRequest } from '../../../src/apps/cli/arguments/request.ts';
 import { listAvailableModels } from '../../../src/apps/cli/program-options.ts';
+import { listWrittenFlags } from '../../../src/models/core/settings/sources.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { fakeModels, jsonRoundTrip } from '../../helpers/fake-models.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
@@ -189,7 +190,7 @@ for (const [line, expected] of valid) {
 }
 
 test('a train job records explicit options, even if they equal the defaults', () => {
-  const parseTyped = (line: string) => (job(line).job as TrainJob).typed;
+  const parseTyped = (line: string) => listWrittenFlags((job(line).job as TrainJob).sources ?? {});
   const line = 'train mlr a --solver sgd --consistency essp --tol 0.1 --random-state 1 --threads 2';
   assert.equal(parseTyped(line), ['consistency', 'tol', 'solver', 'random-state']);
   assert.equal(parseTyped('train mlr a'), []);

@@ -37,9 +37,9 @@ function readImages(file: Buffer): readonly Uint8Array[] {
 /** The numbers of a line such as `1 2:0.5 7:1`. */
 function sparseRow(
   line: string,
-  { features = 0, words = features, base }: Card['facts'],
+  { features = 0, words = features, base, schema }: Card['facts'],
 ): number[] {
-  const row = new Array<number>(words).fill(0);
+  const row = new Array<number>(words).fill(schema?.absentIsMissing ? NaN : 0);
   for (const [, column, value] of line.matchAll(/(\d+):(\S+)/g))
     row[Number(column) - base] = Number(value);
   return row;
@@ -82,6 +82,7 @@ const unlike = [
   'plain/random-forest',
   'others/lightgbm',
   'lda-counts/model',
+  'text-rules/lda',
   // Texts with several labels each.
   'documents/several',
 ];

@@ -81,7 +81,7 @@ function readThreads(threads: number | null | undefined): number | undefined {
 const restoredIndexes = new WeakMap<VectorIndexOptions, SharedIndex>();
 
 /**
- * An index of vectors with ids, for approximate nearest neighbour search among documents that change. Calls may overlap.
+ * An index of vectors with ids, for approximate nearest neighbour search. Use it if documents change. Calls may overlap.
  * Changes apply in the order of their calls, and a search sees every change that has resolved. Ids are strings, unless
  * you write `new VectorIndex<number>()`.
  *
