@@ -25,7 +25,7 @@ export type RowCells = {
   readLabels(): Steps<ArrayLike<number>>;
 };
 
-/** What decides the order of the rows (row-order.ts): for each a stratum below `strataCount`, and a random key. */
+/** The sort keys of the rows (row-order.ts): for each a stratum below `strataCount`, and a random key. */
 export type RowOrder = {
   readonly keys: Uint32Array;
   readonly strata: Int32Array | undefined;
