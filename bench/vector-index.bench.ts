@@ -28,7 +28,7 @@ const { values } = parseArgs({
 });
 const [churnEf, distinct] = [Number(values['churn-ef']), Number(values.distinct)];
 const isRequested = (part: string) => values.parts.split(',').includes(part);
-const library = await importLibrary(fileURLToPath(new URL('..', import.meta.url)));
+const library = await importLibrary(fileURLToPath(new URL('../..', import.meta.url)));
 const [size, queryCount] = [parameter('vectors', 100, 30_000), parameter('queries', 10, 500)];
 const [turns, turnCalls] = [parameter('turns', 1, 15), parameter('calls', 5, 100)];
 const efs = [10, 11, 12, 14, 16, 18, 20, 23, 26, 30, 35, 40, 50, 64, 80, 100, 130, 160, 200];
