@@ -4,9 +4,12 @@ import * as assert from 'uvu/assert';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { captureVectors } from '../../../src/apps/api/vector-index/inputs.ts';
+import { SharedIndex } from '../../../src/apps/api/vector-index/shared-index.ts';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
 import { createPrng, drawNormal, shuffle, type Prng } from '../../../src/base/prng.ts';
 import { close, KMeans, load, VectorIndex, type Id } from '../../../src/index.ts';
+import { viewLinks } from '../../../src/models/neighbours/hnsw/connect.ts';
 import { fuzzAsync } from '../../helpers/fuzz.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'perpetuum-vector-index-'));
@@ -188,6 +191,26 @@ test('VectorIndex: outliers, equally distant vectors and many copies are all fou
     for (const id of index.keys())
       assert.is((await index.search(vectors[id]!, { k: 1, efSearch }))[0]!.distance, 0, `${id}`);
   }
+});
+
+test('VectorIndex: every vector keeps a path from the entry, without a save', async () => {
+  // With few links in many dimensions, later insertions displace all links to some nodes.
+  const random = createPrng(7);
+  const rows = upTo(300).map((i) => drawVector(random, 64).map((x) => (1 + (i % 4)) * x));
+  const index = new SharedIndex({ metric: 'euclidean', m: 4, efConstruction: 20, efSearch: 10 });
+  const countLost = () => {
+    const { storage, slots } = index.vectors!;
+    const [live, reached] = [new Set(slots.values()), new Set([storage.entry])];
+    for (const node of reached)
+      for (const link of viewLinks(storage, storage.space, node))
+        if (live.has(link)) reached.add(link);
+    return [...live].filter((node) => !reached.has(node)).length;
+  };
+  const target = { metric: 'euclidean', dimensions: undefined } as const;
+  await index.upsert(captureVectors(upTo(300), rows, target), {});
+  assert.is(countLost(), 0, 'after insertions');
+  await index.delete(upTo(20).map((i) => 4 * i), {});
+  assert.is(countLost(), 0, 'after deletions');
 });
 
 test('VectorIndex: a large upsert gives the same index on any threads, and searches go on', async () => {
