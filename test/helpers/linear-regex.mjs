@@ -39,8 +39,16 @@ const remedies = {
   Self: 'is repeated by the quantifier around it',
 };
 
+/** A string with escapes that needs its closing quote. scslre does not follow repeated groups. */
+const closedString = /\\\\\.[^()]*\)\*\)?["'](?!\?)/;
+
 function create(context) {
   const check = (node, source, flags) => {
+    if (closedString.test(source) && !flags.includes('y') && !/^\^|^"\(\?<=/.test(source))
+      context.report({
+        node,
+        message: 'an unclosed string is tried again from each escaped quote: make its end optional',
+      });
     const options = { maxReports: 1, reportTypes: { Move: !flags.includes('y') } };
     for (const { type, quant, startQuant } of analyse({ source, flags }, options).reports)
       context.report({ node, message: `${(quant ?? startQuant).raw} ${remedies[type]}` });

@@ -154,7 +154,7 @@ export const rankingMetadata = { task: 'ranking', group: 'qid', top: 10 } as con
 /** Parses JSON that may contain NaN and Infinity. */
 export const parseNumbers = (text: string): unknown =>
   JSON.parse(
-    text.replace(/"(?:[^"\\]|\\.)*"|NaN|Infinity/g, (token) => {
+    text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"?|NaN|Infinity/gs, (token) => {
       if (token === 'NaN') return 'null';
       return token === 'Infinity' ? '1e999' : token;
     }),

@@ -32,7 +32,7 @@ export const formatMarkedJson = (value: object): string =>
 export function sanitizeJsonNumbers(text: string, mark: (digits: string) => string): string {
   if (!/(?<![.\d])\d{16}|NaN|Infinity/.test(text)) return text;
   const tokens =
-    /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![.\dEe+-])-?\d{16,}(?![.\deE])|\bNaN\b|-?\bInfinity\b/gs;
+    /"[^"\\]*(?:\\.[^"\\]*)*"?|(?<![.\dEe+-])-?\d{16,}(?![.\deE])|\bNaN\b|-?\bInfinity\b/gs;
   return text.replace(tokens, (token) => {
     if (token.startsWith('"')) return token;
     return /\d/.test(token)

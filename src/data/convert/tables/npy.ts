@@ -183,7 +183,7 @@ type NpyHeader = {
 /** Parses the header by translating the Python literal to JSON. */
 function parseHeader(text: string): NpyHeader {
   const tokens =
-    /'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|,(?=\s*[)\]}])|[()]|(?<=\d)L|\b(?:True|False)\b/g;
+    /'((?:[^'\\]|\\.)*)'?|"((?:[^"\\]|\\.)*)"?|,(?=\s*[)\]}])|[()]|(?<=\d)L|\b(?:True|False)\b/g;
   const json = text.replace(tokens, (token, single?: string, double?: string) => {
     const string = single ?? double;
     if (string !== undefined) return JSON.stringify(string.replace(/\\(['"\\])/g, '$1'));
