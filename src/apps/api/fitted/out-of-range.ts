@@ -1,5 +1,6 @@
 // Drift monitoring for services: finds the cells of a row that are unlike the training data.
 import { configError, SystemError } from '../../../base/errors.ts';
+import { upTo } from '../../../base/lists.ts';
 import { findCellConverter } from '../../../data/cells/typed-values.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
@@ -55,21 +56,22 @@ const hasRange = (feature: FeatureColumn) =>
 /** An unreadable cell is a finding here, and no error. */
 const acceptAnyText = ({ recordsStrays: _, ...schema }: Schema): Schema => schema;
 
-/** For each numeric column of one model, whether the row's value is out of range. */
-function createRangeCheck(model: RangedModel): (row: object) => ReadonlyMap<string, boolean> {
+/** `columns`: of one model's numeric features, by name. `check`: returns a test for each column of a row. */
+function createRangeCheck(model: RangedModel) {
   const { ranges, features } = model;
   const schema = model.schema && nameByPosition(model.schema);
   const encode = schema && createRowEncoder(acceptAnyText(schema), features, { isTransient: true });
-  const numeric = schema?.features.filter(hasRange) ?? [];
   const offsets = listOffsets(model);
-  return (row) => {
-    if (!isNumberArray(row)) {
-      const x = encode!(row as Row);
-      return new Map(numeric.map(({ name, to }) => [name, isOutOfRange(ranges, to, x[to]!)]));
-    }
-    const x = Array.from(row);
+  const subtractOffsets = (x: number[]) => {
     for (const { column, offset } of offsets) x[column]! -= offset;
-    return new Map(x.map((value, column) => [`${column}`, isOutOfRange(ranges, column, value)]));
+    return x;
+  };
+  return {
+    columns: new Map(schema?.features.filter(hasRange).map(({ name, to }) => [name, to])),
+    check(row: object) {
+      const x = isNumberArray(row) ? subtractOffsets(Array.from(row)) : encode!(row as Row);
+      return (column: number) => isOutOfRange(ranges, column, x[column]!);
+    },
   };
 }
 
@@ -92,29 +94,31 @@ function createRowCheck(model: object): RowCheck {
     const remedy = 'train it with this version, on a table or on a matrix of up to 5,000 columns';
     throw new SystemError('ERR_CONFIG', `${rule}: ${remedy}`);
   }
-  const cellChecks = (schema?.features ?? [])
-    .filter(isChecked)
-    .map((feature) => [feature.name, createCellCheck(feature, schema!)] as const);
+  const features = (schema?.features ?? []).filter(isChecked).map((feature) => ({
+    name: feature.name,
+    isOdd: createCellCheck(feature, schema!),
+    places: rangeChecks.flatMap(({ columns }, member) =>
+      columns.has(feature.name) ? { member, column: columns.get(feature.name)! } : [],
+    ),
+  }));
   const context = schema && { convert: findCellConverter(schema) };
   return (given) => {
     const row = toRowInput(metadata, given) as object;
     const isList = isNumberArray(row);
     if (isList ? row.length !== metadata.features : schema === undefined)
       throw configError(`the row must be a list of ${metadata.features} numbers`, row);
-    const odd = new Set(
-      (isList ? [] : cellChecks).flatMap(([name, isOdd]) =>
-        isOdd(readCell(row as Row, name, 'row', context)) ? [name] : [],
-      ),
+    // Each member of an ensemble may have seen only some of the rows, so all must agree.
+    const tests = rangeChecks.map(({ check }) => check(row));
+    if (isList)
+      return upTo(row.length)
+        .filter((column) => tests.length > 0 && tests.every((isOutside) => isOutside(column)))
+        .map(String);
+    const unlike = features.filter(
+      ({ name, isOdd, places }) =>
+        isOdd(readCell(row as Row, name, 'row', context)) ||
+        (places.length > 0 && places.every(({ member, column }) => tests[member]!(column))),
     );
-    const results = rangeChecks.map((check) => check(row));
-    // Each member of an ensemble may have seen only some of the rows.
-    const isOutside = (name: string) =>
-      results.some((result) => result.has(name)) &&
-      results.every((result) => result.get(name) !== false);
-    const names = isList
-      ? Array.from(row, (_, column) => `${column}`)
-      : cellChecks.map(([name]) => name);
-    return [...new Set(names)].filter((name) => odd.has(name) || isOutside(name));
+    return [...new Set(unlike.map(({ name }) => name))];
   };
 }
 
