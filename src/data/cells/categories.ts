@@ -43,9 +43,8 @@ export const listOtherSpellings = (categories: readonly string[]) =>
 /** Maps the categories, and then their other spellings, to their indices. */
 export function indexCategories(categories: readonly string[]): ReadonlyMap<string, number> {
   const indices = new Map(categories.map((text, i) => [text, i]));
-  for (const [i, category] of categories.entries()) {
-    for (const text of listSpellings(category)) if (!indices.has(text)) indices.set(text, i);
-  }
+  for (const [text, i] of listOtherSpellings(categories))
+    if (!indices.has(text)) indices.set(text, i);
   return indices;
 }
 

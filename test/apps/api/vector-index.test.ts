@@ -209,7 +209,10 @@ test('VectorIndex: every vector keeps a path from the entry, without a save', as
   const target = { metric: 'euclidean', dimensions: undefined } as const;
   await index.upsert(captureVectors(upTo(300), rows, target), {});
   assert.is(countLost(), 0, 'after insertions');
-  await index.delete(upTo(20).map((i) => 4 * i), {});
+  await index.delete(
+    upTo(20).map((i) => 4 * i),
+    {},
+  );
   assert.is(countLost(), 0, 'after deletions');
 });
 

@@ -73,7 +73,7 @@ export function recode(codes: Int32Array, table: ArrayLike<number>): Int32Array 
 const listDistinct = (y: Labels) => factorize(y, toCell).distinct as ClassLabel[];
 
 /** One label for each class: 1, '1', '1.0' and true are one, and so are yes and YES. They are in the order of a file's classes. */
-function listClasses(y: Labels): ClassLabel[] {
+export function listClasses(y: Labels): ClassLabel[] {
   const distinct = listDistinct(y);
   const labelByText = new Map(distinct.toReversed().map((label) => [String(label), label]));
   const texts = mergeAnswers(mergeSpellings(distinct.map(String)));
@@ -90,9 +90,9 @@ function listClasses(y: Labels): ClassLabel[] {
 /** The names of the classes among the labels that are none of the `known` ones. */
 function listNewClasses(known: readonly string[], y: Labels): string[] {
   const findClass = createClassFinder(known);
-  return listClasses(y)
-    .map(String)
-    .filter((name) => findClass(name) === undefined);
+  const isNew = (label: ClassLabel) => findClass(String(label)) === undefined;
+  const distinct = listDistinct(y);
+  return distinct.some(isNew) ? listClasses(distinct).filter(isNew).map(String) : [];
 }
 
 /** The known classes, followed by the labels that are none of them. */
@@ -135,7 +135,11 @@ export function createLabelMetadata(
 }
 
 /** The index of each label among `names`, mapped by `toTarget`. */
-function mapLabels(y: Labels, names: readonly string[], toTarget = (index: number) => index) {
+export function mapLabels(
+  y: Labels,
+  names: readonly string[],
+  toTarget = (index: number) => index,
+) {
   const findClass = createClassFinder(names);
   const { distinct, codes } = factorize(y, toCell);
   return recode(

@@ -8,8 +8,9 @@ import {
   checkLabel,
   encodeLabels,
   factorize,
-  indexLabels,
   isMissing,
+  listClasses,
+  mapLabels,
   recode,
   type ClassLabel,
   type Labels,
@@ -152,16 +153,16 @@ const complements = new Map<string, ClassLabel>(
 );
 
 /** The classes in the order of a model. With `isBinary`, a batch that has only one class also gets the other, if that is known. */
-function listClasses(
+function listMetricClasses(
   labels: Labels,
   options: ClassMetricOptions,
   isBinary: boolean,
 ): readonly ClassLabel[] {
-  const { positive, classes = indexLabels(labels).classes } = options;
+  const { positive, classes = listClasses(labels) } = options;
   if (classes.length !== 1 || !isBinary) return classes;
-  const named = indexLabels([...classes, positive ?? classes[0]]).classes;
+  const named = listClasses([...classes, positive ?? classes[0]]);
   if (named.length === 2) return named;
-  return indexLabels([...classes, complements.get(String(classes[0])) ?? '']).classes;
+  return listClasses([...classes, complements.get(String(classes[0])) ?? '']);
 }
 
 const encodePositive = (positive: ClassLabel, classes: readonly string[]) =>
@@ -184,11 +185,11 @@ export function encodePredictions(
   const { findRow, weights, ...rows } = selectLabelledRows(actual, predicted, options);
   const lists = [rows.actual, rows.predicted].map((list) => factorizeLabels(list, findRow));
   const labels = lists.flatMap(({ distinct }) => distinct);
-  const listed = listClasses(labels, options, (caller ?? options.positive) !== undefined);
+  const listed = listMetricClasses(labels, options, (caller ?? options.positive) !== undefined);
   const classes = appendLabels(listed.map(String), labels);
-  const [truth, best] = lists.map(({ distinct, codes }) =>
-    recode(codes, encodeLabels(distinct, classes).targets),
-  ) as [Int32Array, Int32Array];
+  const indices = mapLabels(labels, classes);
+  const truth = recode(lists[0]!.codes, indices);
+  const best = recode(lists[1]!.codes, indices.subarray(lists[0]!.distinct.length));
   const findPositive = () => {
     if (options.positive !== undefined) return encodePositive(options.positive, classes);
     if (classes.length !== 2) return -1;
@@ -201,7 +202,7 @@ export function encodePredictions(
 
 /** As in scikit-learn, score columns are in sorted order, whatever the order of `labels`. */
 export const sortLabelsOption = <Options extends ClassMetricOptions>(options: Options): Options =>
-  options?.labels ? { ...options, labels: indexLabels(options.labels).classes } : options;
+  options?.labels ? { ...options, labels: listClasses(options.labels) } : options;
 
 /** `isSymmetric`: with a column for each class, the metric is the same whichever is positive. */
 type ScoreRules = ClassMetricOptions & { readonly caller: string; readonly isSymmetric: boolean };
@@ -255,7 +256,7 @@ export function* encodeScores(actual: Labels, scores: ClassScores, given: ScoreR
   yield;
   const first = rows.predicted[0];
   const isSingle = typeof first === 'number';
-  const listed = listClasses(labels, options, isSingle || first?.length === 2);
+  const listed = listMetricClasses(labels, options, isSingle || first?.length === 2);
   // The column of a class is unknown if the other class is.
   const classes = listed.map(String).filter((name) => isSingle || name !== '');
   const truth = recode(codes, encodeKnown(labels, classes, 'a label'));

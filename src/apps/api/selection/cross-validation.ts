@@ -16,7 +16,7 @@ import {
 } from './folds.ts';
 import { mapSideBySide } from '../hosts/thread-budget.ts';
 import { divideFolds } from './plan-lanes.ts';
-import { indexLabels, type ClassLabel, type LabelList } from '../inputs/labels.ts';
+import { listClasses, type ClassLabel, type LabelList } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import { rejectUnknownOptions, resolveOptions } from '../options/resolve-options.ts';
 import { readInSlices, withCapturedRows } from '../inputs/row-list.ts';
@@ -245,7 +245,7 @@ export async function crossValPredict<
     }),
   );
   // The training rows of a fold may lack a class.
-  const allClasses = indexLabels(results.flatMap(({ classes }) => classes)).classes.map(String);
+  const allClasses = listClasses(results.flatMap(({ classes }) => classes)).map(String);
   const predictions = Array<unknown>(countRows(folds.rows.X)).fill(undefined);
   for (const [fold, { rows, classes }] of results.entries()) {
     const findClass = createClassFinder(classes.map(String));
