@@ -82,6 +82,8 @@ export const limits = {
   chunkBytes: 1 * MiB,
   /** Cells of 8 bytes in a batch of a program's table. Like a chunk, a batch is one task of a thread. */
   batchCells: 128 * KiB,
+  /** Rows of numbers that a batch has room for, however wide they are. */
+  batchRowsMin: 64,
   /** Bytes of a stream's batches that stay in memory until they are loaded. The rest go to a temporary file. */
   streamMemoryBytes: 64 * MiB,
   /** Default for the size of a table that `readTable` returns. A fit needs about twice as much again. */

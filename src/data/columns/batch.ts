@@ -3,6 +3,7 @@
 //
 // The type says how cells are stored, not what they mean: strings may hold numbers or dates, and numbers may be
 // categories. src/data/table decides that, by the same rules for every source.
+import { limits } from '../../base/limits.ts';
 
 /** NaN and infinite values are missing. */
 export type NumberColumn = {
@@ -76,3 +77,7 @@ export type ColumnBatch = {
   readonly names: readonly string[];
   readonly columns: readonly Column[];
 };
+
+/** The cells at which a batch is full. Each column has a fixed cost in each batch, so a wide table gets larger ones. */
+export const countBatchCells = (columns: number): number =>
+  Math.max(limits.batchCells, limits.batchRowsMin * columns);

@@ -83,8 +83,15 @@ export function unpackBatch(packed: ArrayBufferLike): ColumnBatch {
   const start = align(4 + headerBytes);
   // Browsers do not decode shared memory.
   const json = new TextDecoder().decode(new Uint8Array(packed, 4, headerBytes).slice());
-  return JSON.parse(json, (_, value: Partial<ArrayReference> | null) => {
-    if (value?.array === undefined) return value;
-    return new arrayTypes[value.array](packed as ArrayBuffer, start + value.at!, value.length);
-  }) as ColumnBatch;
+  // A reviver of `JSON.parse` would take several times as long.
+  const revive = (value: unknown): unknown => {
+    if (typeof value !== 'object' || value === null) return value;
+    if (Array.isArray(value)) return value.map(revive);
+    const { array, at, length } = value as Partial<ArrayReference>;
+    if (array) return new arrayTypes[array](packed as ArrayBuffer, start + at!, length);
+    const fields = value as Record<string, unknown>;
+    for (const key in fields) fields[key] = revive(fields[key]);
+    return fields;
+  };
+  return revive(JSON.parse(json)) as ColumnBatch;
 }

@@ -360,6 +360,22 @@ test('sources: closing a collected table releases its batches', async () => {
   assert.is(collected.table.batches.length, 0);
 });
 
+test('sources: a wider table does not get more batches, each with a cost for every column', async () => {
+  const row = Object.fromEntries(Array.from({ length: 5000 }, (_, j) => [`x${j}`, j]));
+  const collected = await collectTable(Array(100).fill(row), {
+    selection: allFields,
+    rules: createFieldRules({}, []),
+    targets: [],
+    beside: [],
+    hasClasses: false,
+  });
+  assert.equal(
+    collected.table.batches.map(({ rows }) => rows),
+    [64, 36],
+  );
+  await collected.close();
+});
+
 const cyclic: Record<string, unknown> = { left: true };
 cyclic['owner'] = { account: cyclic };
 

@@ -100,6 +100,11 @@ export class BatchBuilder {
     return this.rows * (this.#usage.columns + 1) + (this.#usage.characters >> 3);
   }
 
+  /** The number of columns that the current batch has values of. */
+  get width(): number {
+    return this.#usage.columns;
+  }
+
   createColumn(name: string, distinct: Set<Cell> | undefined): ColumnBuilder {
     return new ColumnBuilder(this.#usage, distinct, this.#rules.findDateRule(name));
   }

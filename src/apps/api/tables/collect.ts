@@ -1,6 +1,7 @@
 // Copies a table in any form (sources.ts) into a store of typed batches, from which the readers load it.
 import { configError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
+import { countBatchCells } from '../../../data/columns/batch.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import { invalidCellError, isCell, isList, toCell } from '../../../data/cells/values.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
@@ -163,7 +164,7 @@ class Collector {
     this.#options.check?.(row as never, `rows[${this.rows}]`);
     this.builder.putRow(row);
     const cells = this.#endRow(0);
-    if (cells < limits.batchCells) return this.#paceTo(cells);
+    if (cells < countBatchCells(this.builder.width)) return this.#paceTo(cells);
     this.builder.checkKeys();
     return this.flush();
   };
@@ -209,7 +210,8 @@ class Collector {
       }
       for (const { distinct, read } of typedLabels) noteLabel(distinct!, read(row) as Cell);
       const cells = this.#endRow(width);
-      if (cells < limits.batchCells && row < rows - 1) return this.#paceTo(cells);
+      if (cells < countBatchCells(builder.width + width) && row < rows - 1)
+        return this.#paceTo(cells);
       const columns = typed.map(({ field, slice }): NamedColumn => [
         field.name,
         slice!(first, row + 1, this.#options.rules.isExact),

@@ -1,6 +1,5 @@
 // Converts a file of JSON records to a table.
-import { limits } from '../../../base/limits.ts';
-import { cellTypes } from '../../columns/batch.ts';
+import { cellTypes, countBatchCells } from '../../columns/batch.ts';
 import { buildColumn, type SimpleColumn } from '../../columns/transform.ts';
 import { createLineFormatter } from '../output.ts';
 import { withSavedText } from '../saved-text.ts';
@@ -57,7 +56,7 @@ async function writeAndSave(
     const line = write(row);
     batch.push(row);
     cells += row.length + line.length / 8;
-    if (cells >= limits.batchCells) flush();
+    if (cells >= countBatchCells(row.length)) flush();
   }
   if (batch.length > 0) flush();
 }
