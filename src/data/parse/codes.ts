@@ -8,6 +8,7 @@ export const parseErrorCode = {
   ...kernelCodes,
   // Found by TypeScript.
   LONG_LINE: 100,
+  LONG_ROW: 101,
   STOPPED: 102,
   OTHER: 103,
 } as const;
@@ -156,6 +157,8 @@ const describers: Readonly<Record<number, Describer>> = {
     'the comma could be a decimal or a thousands separator; write 1250 or 1.250',
   [parseErrorCode.OTHER]: () => 'the file changed while it was being read',
   [parseErrorCode.LONG_LINE]: () => `a line can have at most ${limits.lineBytesMax} bytes`,
+  [parseErrorCode.LONG_ROW]: () =>
+    msg`the texts of a row can have at most ${limits.lineBytesMax} bytes: shorten them, or leave a column out with --drop`,
 };
 
 /** The violated rule and advice. */

@@ -168,7 +168,7 @@ function extractOffendingText(
   if (line === '') return '';
   if (rules.kind === 'libsvm' || rules.kind === 'bags') return /^\S*/.exec(line)?.[0] ?? '';
   if (rules.kind === 'triples') return /^,|^[^\s,]*/.exec(line)?.[0] ?? '';
-  if (line.startsWith('"')) return /^"(?:[^"]|"")*"?/.exec(line)?.[0] ?? line;
+  if (line.startsWith('"')) return /^"[^"]*(?:""[^"]*)*"?/.exec(line)?.[0] ?? line;
   const separator = 'delimiter' in rules ? rules.delimiter : (rules.fields?.delimiter ?? 10);
   const delimiter = separator === 32 ? /[ \t]/ : String.fromCharCode(separator);
   return line.split(delimiter, 1)[0]?.trim() || line.slice(0, 1);

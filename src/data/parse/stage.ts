@@ -251,7 +251,7 @@ function feedBatch(job: Job, source: TypedBatch, pass: TablePass): void {
       done.lines += last - first;
       first = last;
     } else if (step > 1) step = Math.ceil(step / 2);
-    else done.violation = createViolation(done, parseErrorCode.LONG_LINE, 'a longer row');
+    else done.violation = createViolation(done, parseErrorCode.LONG_ROW, 'a longer row');
   }
 }
 

@@ -76,12 +76,12 @@ export function classifyCell(cell: string): CellKind {
 
 /** Patterns for a quoted cell, by delimiter. They match the surrounding whitespace, unless that is the delimiter. */
 const quotedCellPatterns: Readonly<Record<string, RegExp>> = {
-  ' ': /"((?:[^"]|"")*)"/y,
-  '\t': /[ \ufeff]*"((?:[^"]|"")*)" */y,
+  ' ': /"([^"]*(?:""[^"]*)*)"/y,
+  '\t': /[ \ufeff]*"([^"]*(?:""[^"]*)*)" */y,
 };
 
 const selectQuotedCellPattern = (delimiter: string): RegExp =>
-  quotedCellPatterns[delimiter] ?? /[ \t\ufeff]*"((?:[^"]|"")*)"[ \t]*/y;
+  quotedCellPatterns[delimiter] ?? /[ \t\ufeff]*"([^"]*(?:""[^"]*)*)"[ \t]*/y;
 
 /** The cells of a line, without quotes and the blanks around them. */
 export function splitCells(line: string, delimiter: string): string[] {

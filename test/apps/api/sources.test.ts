@@ -376,6 +376,16 @@ test('sources: a wider table does not get more batches, each with a cost for eve
   await collected.close();
 });
 
+test('sources: a row with too much text is refused with its place, and not read again and again', async () => {
+  const estimator = new LogisticRegression({ ...options, table: { text: ['note'] } });
+  for (const at of [0, 7]) {
+    const rows = customers.slice(0, 30).map((row, i) => ({ ...row, note: `word ${i}` }));
+    rows[at]!.note = 'a '.repeat(0.75 * limits.lineBytesMax);
+    const error = await estimator.fit(rows, 'left').catch((thrown) => thrown);
+    assert.match(error.message, `rows[${at}]: the texts of a row can have at most 8388608 bytes`);
+  }
+});
+
 const cyclic: Record<string, unknown> = { left: true };
 cyclic['owner'] = { account: cyclic };
 
