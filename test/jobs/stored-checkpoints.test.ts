@@ -47,6 +47,8 @@ type StoredRun = {
   readonly problems?: number;
   /** The fraction of the checkpoints after which the run was interrupted. Default: a half. */
   readonly at?: number;
+  /** The number of stages that resume, if the others have been replaced. The model must then be that of a new training. */
+  readonly stages?: number;
   /** Relative tolerance of the objective. Default: a few float32 roundings. */
   readonly tolerance?: number;
   /** Recorded by STORE: the program that was interrupted, and the objective of the whole run. */
@@ -138,7 +140,7 @@ for (const release of readdirSync(releases)) {
         );
         writeFileSync(list, `{\n${lines.join(',\n')}\n}\n`);
       }
-      const { line, threads, objective, tolerance = 1e-6 } = runs[name]!;
+      const { line, threads, objective, stages, tolerance = 1e-6 } = runs[name]!;
       cpSync(join(folder, name), directory, { recursive: true });
       const events: JobEvent[] = [];
       const onEvent = (event: JobEvent) => void events.push(event);
@@ -148,7 +150,7 @@ for (const release of readdirSync(releases)) {
       );
       assert.is(
         resumed.length,
-        readdirSync(join(folder, name)).filter(isState).length,
+        stages ?? readdirSync(join(folder, name)).filter(isState).length,
         'stages that were resumed',
       );
       const legacy = await findLegacyState(join(folder, name));
@@ -160,6 +162,9 @@ for (const release of readdirSync(releases)) {
         );
       const error = Math.abs(done.objective / objective - 1);
       assert.ok(error <= tolerance, `objective ${done.objective}; the release had ${objective}`);
+      if (stages === undefined) return;
+      const fresh = await trainOnSite(parseTrainJob(line), { threads }, () => ({}));
+      assert.is(done.modelHash, fresh.modelHash);
     });
   }
 }

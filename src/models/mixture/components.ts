@@ -15,6 +15,8 @@ export type MixtureFacts = {
   readonly rows: number;
   /** Absent if it is the usual default. It is the default of a warm start. */
   readonly regCovar?: number;
+  /** The covariances include the noise of indicators.ts. */
+  readonly isDequantized?: boolean;
 };
 
 export const isFull = (type: CovarianceType): boolean => type === 'full' || type === 'tied';

@@ -68,6 +68,7 @@ import {
   type MixtureFacts,
 } from './components.ts';
 import { mixtureScores } from './expectation.ts';
+import { listIndicators, type Indicators } from './indicators.ts';
 import { mixtureProgram } from './program.ts';
 
 export {
@@ -111,7 +112,8 @@ const options = {
 };
 type Facts = ColumnFacts & MixtureFacts;
 type Values = OptionValues<typeof options>;
-type Chosen = { readonly regCovar: number };
+/** `dequantizes` is false in a checkpoint of an earlier release. */
+type Chosen = { readonly regCovar: number; readonly dequantizes?: boolean };
 type Request = TrainRequest<Samples, Resolved<Values, Chosen>, Facts>;
 /** That of k-means, and the mixture's `own` scales with the factor that they include. */
 type Scaling = Awaited<ReturnType<typeof computeScales>> & {
@@ -176,11 +178,19 @@ function toLloydOptions(
 const estimateStepNs = ({ rows, columns }: Samples, K: number, type: CovarianceType) =>
   rows * K * (16 + countFactorCells(columns, type) / (isFull(type) ? 4 : 1));
 
+/** The columns that get noise. A warm start must be comparable with its model. */
+const listNoisyColumns = ({ data, options: { dequantizes = true }, from }: Request) =>
+  (from ? from.facts.isDequantized : dequantizes) ? listIndicators(data.schema) : [];
+
 /** One run of EM, with its initialization. @throws ERR_DATA if a covariance is singular */
 async function runOnce(
   session: Session,
   request: Request,
-  { randomState, scaling }: { readonly randomState: number; readonly scaling: Scaling },
+  {
+    randomState,
+    scaling,
+    indicators,
+  }: { readonly randomState: number; readonly scaling: Scaling; readonly indicators: Indicators[] },
 ) {
   const { data, options: values, from } = request;
   const { nComponents: K, covarianceType } = values;
@@ -198,9 +208,10 @@ async function runOnce(
         saved: { factors: tensorAddress(from, 'factors'), weights: from.facts.mixingWeights },
       }
     : { means: (await cluster()).buffers.best.byteOffset };
+  const { scales } = scaling.own;
   const result = await run(session, mixtureProgram, {
     ...common,
-    options: { K, covarianceType, regCovar, ...limits, scales: scaling.own.scales, ...start },
+    options: { K, covarianceType, regCovar, indicators, ...limits, scales, ...start },
     stepNs: estimateStepNs(data, K, covarianceType),
   });
   const [logLikelihood = NaN, change = NaN, nIter = 0, singular = 0] = result.buffers.results;
@@ -226,7 +237,8 @@ async function train(
     const rule = msg`--n-components must be at most the number of rows, ${data.rows}`;
     throwConfigError(msg`${rule}, got ${nComponents}`);
   }
-  let best = await runOnce(session, request, { randomState, scaling });
+  const indicators = listNoisyColumns(request);
+  let best = await runOnce(session, request, { randomState, scaling, indicators });
   const [first, { from: _, ...fresh }] = [best, request];
   const initial = { 'n-init': nInit, 'init-params': values.initParams };
   const triesAfresh = !from || (nComponents <= data.rows && changesInitialization(from, initial));
@@ -235,6 +247,7 @@ async function train(
     const other = await runOnce(session, fresh, {
       randomState: mix(randomState, i),
       scaling,
+      indicators,
     }).catch((thrown: unknown) => {
       // A batch may be too small for new components, but not for the saved ones.
       if (from && thrown instanceof SystemError && thrown.code === 'ERR_DATA') return undefined;
@@ -254,6 +267,7 @@ async function train(
       mixingWeights: Array.from(weights),
       rows: data.rows,
       ...(values.regCovar !== usualRegCovar && { regCovar: values.regCovar }),
+      ...(indicators.length > 0 && { isDequantized: true }),
     },
     tensors: { means: means.byteOffset, factors: factors.byteOffset },
   };

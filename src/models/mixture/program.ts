@@ -8,11 +8,13 @@ import { Solver, type SolverSetup, type TaskSteps, type TaskCall } from '../core
 import { axpy, clear } from '../core/solver/vectors.ts';
 import { computeConstant, countFactorCells, isFull, type CovarianceType } from './components.ts';
 import { getScratch } from './expectation.ts';
+import { addIndicatorNoise, type Indicators } from './indicators.ts';
 
 export type MixtureOptions = {
   readonly K: number;
   readonly covarianceType: CovarianceType;
   readonly regCovar: number;
+  readonly indicators?: readonly Indicators[];
   readonly maxIter: number;
   readonly tol: number;
   /** Addresses of the column scales and the initial means (f32). */
@@ -121,6 +123,7 @@ function maximize(ctx: Driver) {
     weights[k] = Math.max(minWeight, weight / total);
     if (weight > 0) callKernel(ctx, 'mixture_covariance', { ...own, weight, covariance }, shape);
     else clear(ctx, covariance);
+    addIndicatorNoise(covariance, d, options.indicators ?? []);
     if (options.covarianceType === 'spherical') averageVariances(ctx, covariance);
     if (isTied) axpy(ctx, weight / total, covariance, pooled);
     else singular ||= factorize(k, covariance);

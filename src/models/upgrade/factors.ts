@@ -1,4 +1,4 @@
-// The solvers that dml, fm, mf, nmf and pca had in earlier releases.
+// The solvers that dml, fm, mf, mixtures, nmf and pca had in earlier releases.
 import type { Upgrader } from './upgrade.ts';
 
 export const upgradeDml: Upgrader<unknown, object> = (_, __, old) =>
@@ -9,6 +9,9 @@ export const upgradeFm: Upgrader<unknown, object> = (_, __, old) =>
 
 export const upgradeMf: Upgrader<unknown, object> = (_, { from }, old) =>
   from && old.predates('sharedShrinkage') ? { sharesShrinkage: false } : {};
+
+export const upgradeMixture: Upgrader<unknown, object> = (_, __, old) =>
+  old.predates('dequantized') ? { dequantizes: false } : {};
 
 /** Without --tol, the squared error also stopped at a gain that was small beside the data's sum of squares. */
 export const upgradeNmf: Upgrader<unknown, { readonly betaLoss: string }> = (_, request, old) => {

@@ -5,7 +5,14 @@ import type { LooseModel, Session, TrainRequest } from '../core/model.ts';
 import { kebabCase, resolveOptions, type OptionTable } from '../core/options/options.ts';
 import type { SettingMap } from '../core/settings/settings.ts';
 import { upgradeElasticNet, upgradeLinear, upgradeMlr, upgradeSvm, upgradeSvr } from './linear.ts';
-import { upgradeDml, upgradeFm, upgradeMf, upgradeNmf, upgradePca } from './factors.ts';
+import {
+  upgradeDml,
+  upgradeFm,
+  upgradeMf,
+  upgradeMixture,
+  upgradeNmf,
+  upgradePca,
+} from './factors.ts';
 import { upgradeNet } from './nets.ts';
 import { upgradeLda } from './topics.ts';
 import { listSharedSettings, upgradeRows } from './shared.ts';
@@ -19,6 +26,7 @@ const upgraders: Readonly<Record<string, Upgrader<never, never>>> = {
   dnn: upgradeNet,
   'elastic-net': upgradeElasticNet,
   fm: upgradeFm,
+  'gaussian-mixture': upgradeMixture,
   lasso: upgradeLinear,
   lda: upgradeLda,
   logistic: upgradeLinear,

@@ -37,6 +37,8 @@ export const trainingChanges = [
   'fmPatience',
   // An update of mf fits its batch with a share of the shrinkage.
   'sharedShrinkage',
+  // A Gaussian mixture adds noise to categories and flags.
+  'dequantized',
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */

@@ -174,4 +174,25 @@ test('MLP: a forward pass with coefs and intercepts on the given features is the
   await assertRefused(() => ridge.coefs, 'use coef and intercept');
 });
 
+test('a mixture ranks a far number below a rare category or flag, and an unknown category lowest', async () => {
+  const rows = upTo(1000).map((i) => ({
+    amount: ((i * 37) % 100) / 29,
+    shop: i % 200 === 0 ? 'rare' : `shop ${i % 3}`,
+    isGift: i % 199 === 0,
+  }));
+  const usual = { amount: 1.7, shop: 'shop 0', isGift: false };
+  const changes = [{}, { shop: 'rare' }, { isGift: true }, { amount: 7 }, { shop: 'new' }];
+  const queries = changes.map((change) => ({ ...usual, ...change }));
+  for (const covarianceType of ['full', 'tied', 'diag'] as const) {
+    const first = await new P.GaussianMixture({ ...one, covarianceType }).fit(rows.slice(0, 400));
+    const updated = await new P.GaussianMixture({ ...one, warmStart: first }).fit(rows);
+    for (const model of [first, updated]) {
+      const [normal = 0, rare = 0, gift = 0, far = 0, unknown = 0] =
+        await model.scoreSamples(queries);
+      assert.ok(normal > Math.max(rare, gift) && Math.min(rare, gift) > far, covarianceType);
+      if (covarianceType !== 'diag') assert.ok(far > unknown, covarianceType);
+    }
+  }
+});
+
 test.run();
