@@ -399,7 +399,8 @@ async function resolveMap(session: Session, request: Request, resolver: Resolver
   const map = await learnMap(session, request, { nComponents, preconditions });
   resolver.applyRule('dml-pairs', { blendWeight: 1 });
   const hasDrawnPairs = data.classes.length > 0 && request.options.similar === undefined;
-  const isOpen = hasDrawnPairs && resolver.fixed.blendWeight === undefined;
+  // The folds that validate an update judge L itself. Folds within each of them would take five times as long.
+  const isOpen = hasDrawnPairs && resolver.fixed.blendWeight === undefined && !request.isTrial;
   const best =
     isOpen && !(await hasEndedEarly(session))
       ? await chooseBlend(session, request, { nComponents, preconditions })
