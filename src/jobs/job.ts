@@ -603,6 +603,8 @@ type CommandResult =
       readonly rows: number;
       /** The page that was written. */
       readonly page?: string;
+      /** The model is a recommender with times, whose baseline is the recent best sellers. */
+      readonly hasTrends?: true;
     })
   | { readonly command: 'recommend'; readonly model: string; readonly out: string | null }
   | { readonly command: 'topics'; readonly model: string; readonly listing: TopicsListing }

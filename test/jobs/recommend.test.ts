@@ -159,7 +159,22 @@ test('ratings of 1 are implicit feedback, and unknown users are reported', async
     const asked = ['recommend', 'm', '--user', '5', '--user', '6', '--top', '2'];
     const { out, err } = await perpetuum(asked, folder);
     assert.match(out, /^5\n/);
-    assert.match(err, /not in the training set: 6;/);
+    assert.match(err, /not in the training set: 6; showing the most popular items/);
+  });
+});
+
+test('with times, the baseline and the list of unknown users are the recent best sellers', async () => {
+  await withFolder(async (folder) => {
+    const lines = Array.from({ length: 200 }, (_, k) => `u${k % 23},i${k % 19},${k}`);
+    writeFileSync(join(folder, 'log.csv'), `user,item,day\n${lines.join('\n')}\n`);
+    for (const line of [
+      'train mf log.csv --time day --half-life 50 --out m',
+      'evaluate m log.csv',
+      'recommend m --user nobody',
+    ]) {
+      const { out } = await perpetuum(line.split(' '), folder);
+      assert.match(out, 'recent best sellers', line);
+    }
   });
 });
 

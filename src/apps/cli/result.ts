@@ -84,9 +84,10 @@ function formatSimulation(done: SimulateDone): string {
 }
 
 /** Metrics of models that are neither classifiers nor regressors. */
-function formatEvaluation({ model, rows, metrics }: Extract<JobDone, { command: 'evaluate' }>) {
+function formatEvaluation(done: Extract<JobDone, { command: 'evaluate' }>) {
+  const { model, rows, metrics, hasTrends } = done;
   const shown = formatPairs(metricRows(withoutRanking(metrics)));
-  const ranking = formatRanking(metrics);
+  const ranking = formatRanking(metrics, hasTrends);
   return `${model} on ${rows} rows\n${shown}${ranking && `\n${ranking}`}`;
 }
 

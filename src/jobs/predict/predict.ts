@@ -262,6 +262,7 @@ export function evaluateJob(job: EvaluateJob, allHooks: JobHooks): Promise<JobDo
           ...pickRowCounts(data),
           ...evaluation,
           metrics,
+          ...('recency' in trained.facts && { hasTrends: true }),
           ...page,
         };
       });

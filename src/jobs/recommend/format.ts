@@ -17,13 +17,15 @@ export type ListBatch = {
   readonly getItemId: (item: number) => string;
   /** Leading digits of a score that belong to the model's label offset. */
   readonly offsetDigits?: number;
+  /** What unknown users get, such as "most popular items". */
+  readonly fallback?: string;
   /** See `createLastBatch`. */
   readonly done?: object;
 };
 
-function formatHeading(of: RankedList['of']): string {
+function formatHeading(of: RankedList['of'], fallback: ListBatch['fallback']): string {
   if ('like' in of) return `like ${printable(of.like)}`;
-  return `${printable(of.user)}${of.known ? '' : ' (unknown user: top-rated items)'}`;
+  return `${printable(of.user)}${of.known ? '' : ` (unknown user: ${fallback})`}`;
 }
 
 /** Caches the formatted ids of items: the lists of many users share most of theirs. */
@@ -37,11 +39,12 @@ function cacheItems(format: (item: number) => string): (item: number) => string 
 }
 
 /** A heading and a line for each item, best first. An empty line precedes all lists but the output's first. */
-function* formatText({ lists, getItemId }: ListBatch, isFirstBatch: boolean): Generator<string> {
+function* formatText(batch: ListBatch, isFirstBatch: boolean): Generator<string> {
+  const { lists, getItemId, fallback } = batch;
   const formatItem = cacheItems((item) => printable(getItemId(item)));
   for (const [i, { of, items }] of lists.entries()) {
     if (i > 0 || !isFirstBatch) yield '';
-    yield formatHeading(of);
+    yield formatHeading(of, fallback);
     const width = String(items.length).length;
     for (const [j, { item, score }] of items.entries()) {
       yield `  ${String(j + 1).padStart(width)}  ${score.toFixed(3)}  ${formatItem(item)}`;

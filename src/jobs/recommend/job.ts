@@ -36,6 +36,9 @@ function describeItems({ trained }: AppliedModel): Side {
   return { size: items, base: itemBase, texts: itemIds };
 }
 
+const describeFallback = ({ trained }: AppliedModel) =>
+  'recency' in trained.facts ? 'recent best sellers' : 'most popular items';
+
 function createBatch(applied: AppliedModel, lists: readonly RankedList[]): ListBatch {
   function* listItems() {
     for (const { items } of lists) for (const { item } of items) yield item;
@@ -44,6 +47,7 @@ function createBatch(applied: AppliedModel, lists: readonly RankedList[]): ListB
     lists,
     getItemId: resolveIds(applied.host, describeItems(applied), listItems()),
     offsetDigits: countOffsetDigits(applied.trained.facts),
+    fallback: describeFallback(applied),
   };
 }
 
@@ -111,7 +115,7 @@ async function recommendForUsers(
     const more =
       unknown.length > namedUnknownUsers ? `, … (${unknown.length} of ${ids.length} users)` : '';
     const examples = unknown.slice(0, namedUnknownUsers).join(', ') + more;
-    session.warn(`not in the training set: ${examples}; showing the top-rated items`);
+    session.warn(`not in the training set: ${examples}; showing the ${describeFallback(applied)}`);
   }
   await write(batch);
 }

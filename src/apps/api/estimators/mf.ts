@@ -93,7 +93,7 @@ export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
 
 /** Options of `MatrixFactorizationModel.recommend` and `similarItems`. */
 export type RecommendOptions<Item = Id> = AbortOptions & {
-  /** Number of items; default 10. */
+  /** Number of items, at most 10,000; default 10. */
   readonly top?: number;
   /** An item or items to leave out, such as those that the user already has. */
   readonly exclude?: AnyId | Iterable<AnyId>;
@@ -107,7 +107,7 @@ export type RecommendOptions<Item = Id> = AbortOptions & {
 export type ScoreOptions = AbortOptions & {
   /** Ratings or pairs of the training data. */
   readonly exclude?: AnyPairs;
-  /** Number of items that are recommended to each user; default 10. */
+  /** Number of items that are recommended to each user, at most 10,000; default 10. */
   readonly top?: number;
 };
 

@@ -42,7 +42,7 @@ export type UserRecommendations<User = Id, Item = Id> = {
 export type RecommendAllOptions<User = AnyId, Item = Id> = {
   /** The users, in the order of the results; default: all users of the training data. */
   readonly users?: Iterable<User> | AsyncIterable<User>;
-  /** Number of items for each user; default 10. */
+  /** Number of items for each user, at most 10,000; default 10. */
   readonly top?: number;
   /** Pairs to leave out, usually the training ratings. */
   readonly exclude?: AnyPairs;

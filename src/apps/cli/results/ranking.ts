@@ -1,4 +1,4 @@
-// Prints the ranking metrics of recommendations, with the most popular items as a baseline.
+// Prints the ranking metrics of recommendations, with the most popular items or the recent best sellers as a baseline.
 import { formatNumber, formatPercent, formatTable } from '../../../base/format.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 
@@ -12,7 +12,7 @@ function findTopK(metrics: Metrics): number | undefined {
 }
 
 const remedy =
-  'Warning: the popularity baseline scores higher. Recommend popular items, or train on more\n' +
+  'Warning: the baseline scores higher. Recommend popular items, or train on more\n' +
   'ratings. With --implicit, a lower --confidence gives counts less weight.\n\n';
 
 /** The metrics that `formatRanking` does not show. */
@@ -25,7 +25,8 @@ export function withoutRanking(metrics: Metrics): Metrics {
   return Object.fromEntries(Object.entries(metrics).filter(([name]) => !shown.has(name)));
 }
 
-export function formatRanking(metrics: Metrics): string {
+/** `hasTrends`: the model was trained with times. */
+export function formatRanking(metrics: Metrics, hasTrends = false): string {
   const k = findTopK(metrics);
   if (k === undefined) return '';
   const row = (title: string, toMetricName: (measure: string) => string) => {
@@ -35,10 +36,11 @@ export function formatRanking(metrics: Metrics): string {
     const shares = [precision, recall].map(formatPercent);
     return [title, ...shares, formatNumber(Number(ndcg.toFixed(3)))];
   };
+  const baseline = hasTrends ? 'recent best sellers' : 'popularity baseline';
   const table = formatTable([
     ['', 'precision', 'recall', 'NDCG'],
     row('model', modelMetricName),
-    row('popularity baseline', (name) => `popular${name}`),
+    row(baseline, (name) => `popular${name}`),
   ]);
   const isWorse = (metrics[`ndcg${k}`] ?? 0) < (metrics[`popularNdcg${k}`] ?? 0);
   const title = `Top-${k} recommendations, scored on held-out interactions:`;

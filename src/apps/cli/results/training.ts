@@ -158,6 +158,10 @@ const formatCost = ({ report }: HoldoutEvaluation, { wish }: TrainJob) =>
 /** True for a user's program. It gets no suggested next commands, and its objective is always shown. */
 const isCustom = ({ model }: TrainJob) => isProgramPath(model);
 
+/** An update has the times of its model without naming them. */
+const hasTrends = ({ settings }: TrainDone, { apart }: TrainJob) =>
+  apart?.time !== undefined || (settings?.options['halfLife']?.source ?? 'user') !== 'user';
+
 /** Metrics of the training data, if there was no test. */
 function formatTrainMetrics(done: TrainDone, job: TrainJob): string {
   const { metrics, objective, test, topics, clusters, factors } = done;
@@ -171,11 +175,12 @@ function formatTrainMetrics(done: TrainDone, job: TrainJob): string {
   const hasObjective = !Number.isNaN(objective) && !traits[done.model]?.hasNoObjective;
   const showsObjective = hasObjective && (isCustom(job) || isOnlyResult);
   const all = showsObjective ? [['objective', formatNumber(objective)] as const, ...rows] : rows;
-  return joinBlocks([all.length === 0 ? '' : formatPairs(all), formatRanking(metrics)]);
+  const ranking = formatRanking(metrics, hasTrends(done, job));
+  return joinBlocks([all.length === 0 ? '' : formatPairs(all), ranking]);
 }
 
 /** Metrics on held-out rows for models without labels. */
-function formatHoldoutMetrics(done: TrainDone): string {
+function formatHoldoutMetrics(done: TrainDone, job: TrainJob): string {
   const { test } = done;
   if (test === undefined) return '';
   const where = test.source === 'files' ? 'Test set' : 'Held-out test set';
@@ -183,7 +188,7 @@ function formatHoldoutMetrics(done: TrainDone): string {
     ([name, value]) => [metricName(name, done.model), formatMetric(name, value)] as const,
   );
   const errors = rows.length === 0 ? '' : `${where}:\n${formatPairs(rows)}`;
-  return joinBlocks([errors, formatRanking(test.metrics)]);
+  return joinBlocks([errors, formatRanking(test.metrics, hasTrends(done, job))]);
 }
 
 function formatEnding(done: TrainDone, quiet: boolean): string {
@@ -273,7 +278,7 @@ function formatEvaluation(done: TrainDone, job: TrainJob, { width, details }: Ou
     const extraLines = [formatCost(test, job), formatFoldRange(test)];
     if (test.report) return formatReport(test.report, { ...style, extraLines });
   }
-  return joinBlocks([formatTrainMetrics(done, job), formatHoldoutMetrics(done)]);
+  return joinBlocks([formatTrainMetrics(done, job), formatHoldoutMetrics(done, job)]);
 }
 
 function formatScoreWarnings(done: TrainDone): string {
