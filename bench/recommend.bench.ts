@@ -98,10 +98,15 @@ async function backtest(events: readonly Event[], date: string, implicit: boolea
   const isLiked = ({ rating }: Event) => rating >= least;
   const { users, scoreOrder, scoreModel } = planBacktest(past, select(0, 28).filter(isLiked));
   const options = { threads: 1, implicit };
-  const plain = await timeFit(() => new earlier.MatrixFactorization(options).fit(past));
-  const timed = await timeFit(() =>
-    new library.MatrixFactorization(options).fit(past, { time: 'at' }),
-  );
+  const turns = [];
+  for (const _ of upTo(3)) {
+    const plain = await timeFit(() => new earlier.MatrixFactorization(options).fit(past));
+    const timed = await timeFit(() =>
+      new library.MatrixFactorization(options).fit(past, { time: 'at' }),
+    );
+    turns.push({ plain, timed, ratio: timed.seconds / plain.seconds });
+  }
+  const { plain, timed, ratio } = turns.sort((a, b) => a.ratio - b.ratio)[1]!;
   const recent = scoreOrder(listBestSellers(select(-14, 0).filter(isLiked)));
   const [sellers = 0, without = 0, ours = 0] = [
     recent,
@@ -117,7 +122,7 @@ async function backtest(events: readonly Event[], date: string, implicit: boolea
     ours / sellers,
     ours / without,
     halfLife,
-    timed.seconds / plain.seconds,
+    ratio,
   ];
   return [date, ...figures.map(digits)];
 }

@@ -39,6 +39,9 @@ for (const implicit of [true, false]) {
     assert.is(readHalfLife(timed).by, 'mf-half-life');
     if (!implicit) return;
     assert.ok(readHalfLife(timed).value < 10);
+    const meanCount = past.reduce((sum, { rating }) => sum + rating, 0) / past.length;
+    const confidence = Number(timed.summary.settings!.options['confidence']!.value);
+    assert.ok(Math.abs(confidence * meanCount - 0.25) < 1e-3, `${confidence}`);
     // The items of the last weeks are those from 80 on.
     assert.ok((await timed.recommend('new')).every(({ item }) => Number(item) >= 80));
     const newcomers = later.map((row) => ({ ...row, user: `new ${row.user}` }));

@@ -68,7 +68,7 @@ export const options = {
   confidence: number('implicit: a count of r has the confidence 1 + confidence·r', {
     above: 0,
     max: 1e9,
-    defaultText: '1 / the mean count',
+    defaultText: '1 / the mean count; with times, a quarter of that',
   }),
   halfLife: number(
     'with times: the age at which an event counts half, in days for dates and Unix times',
@@ -149,6 +149,13 @@ function defaultLearningRate({ users, items, count }: Ratings): number {
 const defaultRank = ({ items }: Ratings, implicit: boolean): number =>
   implicit ? Math.min(32, Math.max(4, 4 * Math.round(0.1 * Math.sqrt(items)))) : 32;
 
+/**
+ * A pair with the mean count has twice the confidence of a missing pair. With times, the mean is that of single events, and
+ * recent ones weigh several times as much. A quarter ranked 4 % better on the design dates of bench/recommend.
+ */
+const defaultConfidence = ({ mean, hasTimes }: Ratings): number =>
+  (hasTimes ? 0.25 : 1) / (mean || 1);
+
 function defaultPassCount(solver: Solver, { count }: Ratings): number {
   if (solver !== 'sgd') return defaultMaxIter[solver];
   const passes = Math.ceil(minUpdates / count);
@@ -175,8 +182,7 @@ export function addDefaults(values: MfOptionValues, data: Ratings): MfRequest['o
     epochs: defaultPassCount(solver, data),
     lambda: values.lambda ?? (implicit ? defaultLambda.implicit : undefined),
     relativeLambda: defaultLambda[solver],
-    // A pair with the mean count has twice the confidence of a missing pair.
-    confidence: values.confidence ?? 1 / (data.mean || 1),
+    confidence: values.confidence ?? defaultConfidence(data),
     learningRate: values.learningRate ?? defaultLearningRate(data),
     maxHalvings: values.learningRate === undefined ? 6 : 0,
     maxShrinkage: defaultShrinkage,
@@ -198,7 +204,7 @@ export function applyMfRules(
   if (maxIter === undefined) resolver.applyRule('mf-steps', { epochs });
   if (lambda === undefined) resolver.applyRule('mf-penalty', { relativeLambda });
   else resolver.applyRule('mf-penalty', { lambda });
-  if (implicit) resolver.followUnits({ confidence: 1 / (data.mean || 1) });
+  if (implicit) resolver.followUnits({ confidence: defaultConfidence(data) });
   if (implicit) resolver.applyRule('mf-feedback', { confidence });
   if (solver !== 'sgd') return defaults;
   const { learningRate, maxHalvings, maxShrinkage } = defaults;
