@@ -38,6 +38,15 @@ export type Tab = {
   until(expression: string): Promise<void>;
   /** Presses and releases a key that the browser knows by this name, or types a character. */
   press(key: string): Promise<void>;
+  /** Clicks the first button with this text. */
+  click(text: string): Promise<void>;
+  /** Replaces the text of the field with this label. */
+  fill(label: string, text: string): Promise<void>;
+  /** Gives a file to an input, as the browser's dialog does: the file that it has already is no change. */
+  choose(selector: string, path: string): Promise<void>;
+  paste(text: string): Promise<void>;
+  /** The text of each element that matches. */
+  read(selector: string): Promise<string[]>;
   /** A PNG file of the window, or of the whole page. */
   screenshot(whole?: boolean): Promise<Buffer>;
   /** Problems that axe classifies as serious or critical. */
@@ -55,9 +64,19 @@ type AxeResults = {
   }[];
 };
 
+const flags = [
+  '--headless',
+  '--disable-gpu',
+  '--disable-quic',
+  '--no-first-run',
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+];
+
 /** Starts the browser with one page, passes it to `body`, and ends it in any case. */
 export async function withBrowser<T>(path: string, body: (tab: Tab) => Promise<T>): Promise<T> {
-  const browser = await chromium.launch({ executablePath: path });
+  const browser = await chromium.launch({ executablePath: path, args: flags });
   try {
     return await body(await openTab(await browser.newPage()));
   } finally {
@@ -102,6 +121,20 @@ async function openTab(page: Page): Promise<Tab> {
       if (instead !== '') throw new Error(`never ${expression}, but: ${instead.slice(0, 400)}`);
     },
     press: (key) => page.keyboard.press(key),
+    click: (name) => page.getByRole('button', { name, exact: true }).first().click(),
+    fill: (label, text) => page.getByLabel(label, { exact: true }).fill(text),
+    async choose(selector, file) {
+      const expression = `document.querySelector(${JSON.stringify(selector)})`;
+      const { objectId = '' } = (await session.send('Runtime.evaluate', { expression })).result;
+      await session.send('DOM.setFileInputFiles', { objectId, files: [file] });
+    },
+    paste: (text) =>
+      evaluate(`{
+        const clipboardData = new DataTransfer();
+        clipboardData.setData('text', ${JSON.stringify(text)});
+        document.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
+      }`),
+    read: (selector) => page.locator(selector).allTextContents(),
     screenshot: (whole = false) => page.screenshot({ fullPage: whole }),
     async barriers() {
       await evaluate(readFileSync(requirePackage.resolve('axe-core/axe.min.js'), 'utf8'));

@@ -6,7 +6,13 @@ import { runsPage } from '../../../src/tools/dashboard/serve/html.ts';
 import { findBrowser, withBrowser, type Tab } from '../../helpers/browser.ts';
 import { built, perpetuum, withFolder } from '../../helpers/command.ts';
 import { startLaunch, type Launch } from '../../helpers/launch.ts';
-import { createBeginLine } from '../../helpers/watched.ts';
+import type { LogLine } from '../../../src/tools/dashboard/log-line.ts';
+import {
+  createBeginLine,
+  createEndLine,
+  createLogLines,
+  createTrainDone,
+} from '../../helpers/watched.ts';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -109,6 +115,61 @@ inBrowser('the page is accessible at any width, light or dark, for one or severa
     });
   }),
 );
+
+inBrowser('the page shows the staleness in use, a restart, and a stop by a signal', () =>
+  withFolder(async (folder) => {
+    const plan = { clockMs: [50, 50, 50], staleness: 8, clocks: 200 };
+    const [begin, ...events] = createLogLines(plan);
+    const text = 'rank 2 is lost\nrestart 1 of 3, on 2 hosts';
+    const restart = { at: 5, kind: 'restart', rank: 0, restart: 1, restartsMax: 3, hosts: 2, text };
+    const running = [
+      { ...begin, staleness: 1 },
+      ...events.filter(({ at }) => at < 5),
+      restart,
+      ...events.filter((line) => line.at > 5 && 'rank' in line && line.rank < 2),
+    ] as LogLine[];
+    const done = { ...createTrainDone(plan), stoppedEarly: 'SIGTERM' } as const;
+    const stopped = [...running, createEndLine(running, { done, exitCode: 143 })];
+    await withBrowser(browser!, async (tab) => {
+      for (const [name, lines] of Object.entries({ unfinished: running, stopped })) {
+        const file = join(folder, `${name}.html`);
+        writeFileSync(file, runsPage({ live: false, runs: [{ name, lines }] }));
+        await tab.open(pathToFileURL(file).href, wide);
+        await tab.until('document.querySelector(".chart .mark")');
+        assert.equal(await tab.read('.state b'), [name]);
+        assert.ok(await tab.evaluate(titleIncludes('Restarted after 5.0 s: rank 2 is lost')));
+        assert.match(
+          (await tab.read('.top > .numbers')).join(),
+          /hosts2 of 3restarts1.*staleness 8/,
+        );
+        assert.match((await tab.read('.lead .chart')).join(), 'restart on 2 hosts');
+      }
+      assert.equal([await tab.barriers(), tab.complaints], [[], []]);
+    });
+  }),
+);
+
+inBrowser('the page says that a noisy loss falls', async () => {
+  const words = ['train', 'mlr', digits, '--solver', 'sgd', '--max-iter', '6000', '--threads', '1'];
+  const run = startLaunch([...words, '--dashboard'], {}, built('cli.js'));
+  try {
+    const address = /dashboard: (\S+)\n/.exec(await run.waitForText('\n'))![1]!;
+    await withBrowser(browser!, async (tab) => {
+      await tab.open(address, wide);
+      const epoch = 'parseInt(document.querySelector(".numbers dd").textContent.replace(",", ""))';
+      const verdicts = new Set<string>();
+      for (let next = 300, i = 0; i < 8; i++) {
+        await tab.until(`${titleIncludes('loss')} && ${epoch} >= ${next}`);
+        verdicts.add((await tab.evaluate<string>(title)).split(':')[0]!);
+        next = 1 + (await tab.evaluate<number>(epoch));
+      }
+      assert.equal(verdicts, new Set(['Converging']));
+    });
+  } finally {
+    run.child.kill('SIGKILL');
+    await run.ended;
+  }
+});
 
 inBrowser('charts can be navigated with the arrow keys', () =>
   withFolder(async (folder) => {

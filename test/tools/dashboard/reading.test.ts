@@ -1,17 +1,15 @@
 // The dashboard's diagnosis of a run, from synthetic logs of hosts with known speeds.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import {
-  computeTrend,
-  listMetrics,
-  listTrials,
-} from '../../../src/tools/dashboard/reading/progress.ts';
+import { computeTrend } from '../../../src/tools/dashboard/reading/trend.ts';
+import { listMetrics, listTrials } from '../../../src/tools/dashboard/reading/progress.ts';
 import type { TrainDone } from '../../../src/jobs/job.ts';
 import type { WaitTarget } from '../../../src/engine/program/events.ts';
 import type { RunStartLine, LogLine } from '../../../src/tools/dashboard/log-line.ts';
 import {
   describeComparison,
   findDifferences,
+  listSettings,
 } from '../../../src/tools/dashboard/reading/compare.ts';
 import { Run } from '../../../src/tools/dashboard/reading/run.ts';
 import { smoothCurve } from '../../../src/tools/dashboard/reading/smooth.ts';
@@ -33,6 +31,8 @@ import {
   createLogLines,
   type Plan,
 } from '../../helpers/watched.ts';
+import { drawNormal } from '../../../src/base/prng.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
 import { isSilent } from '../../../src/tools/dashboard/reading/delay.ts';
 import {
@@ -159,6 +159,51 @@ test('verdict: reports whether the objective converges or diverges', () => {
   );
   const asLogged = createLogLines({ ...even, loss: (pass) => (pass < 5 ? 0.5 : Infinity) });
   assert.match(describeRun(JSON.parse(JSON.stringify(asLogged)) as LogLine[]), lost);
+});
+
+test('trend: noise hides no slow fall, and makes no rise', () => {
+  const prng = createTestPrng(8);
+  const listDirections = (loss: (pass: number) => number) => {
+    const steps = Array.from({ length: 2000 }, (_, pass) => {
+      const values = { iteration: pass + 1, loss: loss(pass + 1) * (1 + 1e-3 * drawNormal(prng)) };
+      return { at: pass, clock: pass, values };
+    });
+    const ends = Array.from({ length: 60 }, (_, i) => 800 + 20 * i);
+    return new Set(ends.map((end) => computeTrend(steps.slice(0, end), 'loss')!.direction));
+  };
+  assert.equal(
+    listDirections((pass) => 0.03 * pass ** -0.02),
+    new Set(['better']),
+  );
+  assert.equal(
+    listDirections((pass) => 0.03 + 1 / pass ** 3),
+    new Set(['level']),
+  );
+  assert.equal(
+    listDirections((pass) => 1 + 1e-4 * Math.abs(pass - 600)),
+    new Set(['worse']),
+  );
+});
+
+test('trend: the passes that a restart repeats are no rise', () => {
+  const steps = [1, 2, 3, 4, 5, 6, 7, 8, 9, 4].map((pass, at) => {
+    return { at, clock: pass, values: { iteration: pass, loss: 1 / pass + at / 1000 } };
+  });
+  assert.is(computeTrend(steps, 'loss')!.direction, 'better');
+});
+
+test('verdict: a run that a signal has stopped is not finished, although it has a model', () => {
+  const lines = createLogLines(even);
+  const done = { ...createTrainDone(even), stoppedEarly: 'SIGTERM' } as const;
+  const ended = [...lines, createEndLine(lines, { done, exitCode: 143 })];
+  assert.is(buildVerdict(Run.of(ended)).state, 'stopped');
+  assert.match(describeRun(ended), /^Stopped by SIGTERM: objective/);
+});
+
+test('settings: the staleness is the bound that the hosts report', () => {
+  const [begin, ...rest] = createLogLines({ ...even, staleness: 8 });
+  const run = Run.of([{ ...begin, staleness: 1 } as LogLine, ...rest]);
+  assert.is(listSettings(run).get('staleness'), '8');
 });
 
 /** A run of 300 passes that reports a falling training loss, and this validation loss. */

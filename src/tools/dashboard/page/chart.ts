@@ -23,6 +23,9 @@ export type Curve = {
   readonly points: readonly Point[];
 };
 
+/** A labelled vertical line. */
+export type Mark = { readonly x: number; readonly label: string };
+
 export type Scales = {
   /** Unit of the horizontal axis. */
   readonly x: 'seconds' | 'pass' | 'clock';
@@ -33,8 +36,7 @@ export type Scales = {
   readonly fromZero?: boolean;
   /** The horizontal axis begins at 0. */
   readonly xFromZero?: boolean;
-  /** A labelled vertical line. */
-  readonly mark?: { readonly x: number; readonly label: string } | undefined;
+  readonly marks?: readonly Mark[];
 };
 
 type Chart = {
@@ -132,14 +134,15 @@ function drawLabels(
 
 /** A vertical line at `x`, in chart units, with its label on the side that has more room. */
 function drawMark(
-  label: string,
-  x: number,
+  { x, label }: Mark,
+  index: number,
   box: Readonly<Record<'left' | 'right' | 'top' | 'bottom', number>>,
 ) {
   const isLeft = x > (box.left + box.right) / 2;
   const place = {
     x: x + (isLeft ? -5 : 5),
-    y: box.top + 12,
+    // Neighbouring labels take turns on three lines.
+    y: box.top + 12 + line * (index % 3),
     'text-anchor': isLeft ? 'end' : 'start',
   };
   const rule = element('line', { class: 'mark', x1: x, x2: x, y1: box.top, y2: box.bottom });
@@ -166,11 +169,11 @@ function drawChart(
     points.length < 3 ? plot.dots(`dot ${ink}`, points, 3) : plot.path(`line ${ink}`, points),
   );
   const names = isNamed ? drawLabels(curves, plot.toPixel) : [];
-  const mark = scales.mark
-    ? drawMark(scales.mark.label, plot.toX(x.toFraction(scales.mark.x)), box)
-    : '';
+  const marks = (scales.marks ?? []).map((mark, i) =>
+    drawMark({ ...mark, x: plot.toX(Math.min(1, x.toFraction(mark.x))) }, i, box),
+  );
   const frame = { viewBox: `0 0 ${width} ${height}`, class: 'chart', 'aria-hidden': 'true' };
-  const markup = element('svg', frame, renderAxes(axes, box), ...lines, ...names, mark);
+  const markup = element('svg', frame, renderAxes(axes, box), ...lines, ...names, ...marks);
   return { markup, toX: (value: number) => plot.toX(x.toFraction(value)) };
 }
 

@@ -1,11 +1,10 @@
 // The top of the page: the name of the run, a verdict in plain words, the main numbers, and the command.
 import { quoteArgument } from '../../../base/format.ts';
 import { getStepUnit } from '../../../models/metrics/progress.ts';
-import type { RunStartLine } from '../log-line.ts';
 import { listSettings } from '../reading/compare.ts';
 import { estimateSecondsLeft } from '../reading/pace.ts';
 import type { Run } from '../reading/run.ts';
-import { buildVerdict, type Silence, type Verdict } from '../reading/verdict.ts';
+import { buildVerdict, describeRestart, type Silence, type Verdict } from '../reading/verdict.ts';
 import { formatByteSize, formatTimeSpan, fileName, formatInteger } from '../reading/format.ts';
 import { h } from '../../../base/page/dom.ts';
 import { updateChildren } from './panel.ts';
@@ -27,6 +26,14 @@ export const renderSentence = (sentence: Sentence) =>
     typeof part === 'string' ? part : h('em', { class: part.tone }, part.text),
   );
 
+/** `2 of 3` if a host has gone. */
+function formatHostCount({ hosts: { length }, changes }: Run): string {
+  const { hosts = length } = changes.at(-1) ?? {};
+  return hosts < length
+    ? `${formatInteger(hosts)} of ${formatInteger(length)}`
+    : formatInteger(hosts);
+}
+
 /** The main numbers by their names; undefined ones are left out. */
 function listKeyNumbers(run: Run): Readonly<Record<string, string | undefined>> {
   const { begin, end, steps, hosts } = run;
@@ -46,9 +53,10 @@ function listKeyNumbers(run: Run): Readonly<Record<string, string | undefined>> 
     time: formatTimeSpan(run.at),
     left: left === undefined ? undefined : `about ${formatTimeSpan(left)}`,
     clock: stale && last && formatInteger(end?.done?.clocks ?? last.clock),
-    hosts: several ? formatInteger(hosts.length) : undefined,
+    hosts: several ? formatHostCount(run) : undefined,
+    restarts: run.restarts.count > 0 ? formatInteger(run.restarts.count) : undefined,
     [several ? 'threads per host' : 'threads']: formatInteger(threads),
-    consistency: stale && `${stale.consistency}, staleness ${stale.staleness}`,
+    consistency: stale && `${stale.consistency}, staleness ${run.staleness ?? stale.staleness}`,
     memory: memory === 0 ? undefined : formatByteSize(memory),
   };
 }
@@ -82,7 +90,8 @@ function createSettingsView() {
   const element = h('div', { class: 'asked' }, line, all);
   return {
     element,
-    update(begin: RunStartLine | undefined) {
+    update(run: Run) {
+      const { begin } = run;
       element.hidden = begin === undefined;
       const { command } = begin ?? {};
       line.hidden = command === undefined;
@@ -91,7 +100,7 @@ function createSettingsView() {
         code.replaceChildren(...words.flatMap((word) => [h('span', {}, word), ' ']));
         code.lastChild?.remove();
       }
-      updateChildren(options, ...renderDefinitions(listSettings(begin)));
+      updateChildren(options, ...renderDefinitions(listSettings(run)));
     },
   };
 }
@@ -122,6 +131,7 @@ export function createHeader(): Header {
       const sentences = [
         verdict.result,
         verdict.progress,
+        describeRestart(run),
         verdict.bottleneck,
         verdict.advice,
       ].filter((sentence) => sentence !== undefined);
@@ -130,7 +140,7 @@ export function createHeader(): Header {
         ...sentences.map((sentence) => h('span', {}, ...renderSentence(sentence), ' ')),
       );
       updateChildren(numbers, ...renderDefinitions(Object.entries(listKeyNumbers(run))));
-      settingsView.update(begin);
+      settingsView.update(run);
       document.title = `${stateNames[verdict.state]}: ${what}`;
     },
   };

@@ -1,5 +1,4 @@
 // Compares several runs: which settings differ, and which run is first to reach an objective that all of them reach.
-import type { RunStartLine } from '../log-line.ts';
 import { isHigherBetter, listMetrics } from './progress.ts';
 import { metricName } from '../../../models/metrics/progress.ts';
 import { listScores, formatScore } from './result.ts';
@@ -10,7 +9,7 @@ import type { Sentence } from './sentence.ts';
 type NamedRun = { readonly name: string; readonly run: Run };
 
 /** Settings by their names on the command line. */
-export function listSettings(begin: RunStartLine | undefined): ReadonlyMap<string, string> {
+export function listSettings({ begin, staleness: reported }: Run): ReadonlyMap<string, string> {
   if (begin === undefined) return new Map();
   const { model, data, consistency, staleness, threads, hosts, randomState, maxIter, tol } = begin;
   const all = {
@@ -19,7 +18,7 @@ export function listSettings(begin: RunStartLine | undefined): ReadonlyMap<strin
     hosts: hosts.length,
     threads,
     consistency,
-    staleness,
+    staleness: reported ?? staleness,
     'random-state': randomState,
     ...begin.options,
     'max-iter': maxIter ?? 'default',
@@ -52,7 +51,7 @@ export const listDifferingRows = (
  * different models, only the settings that all runs have are compared.
  */
 export function findDifferences(runs: readonly NamedRun[]) {
-  const all = runs.map(({ run }) => listSettings(run.begin));
+  const all = runs.map(({ run }) => listSettings(run));
   const isOneModel = new Set(all.map((values) => values.get('model'))).size === 1;
   return listDifferingRows(all)
     .filter(({ values }) => isOneModel || !values.includes(undefined))

@@ -1,7 +1,6 @@
-// Reported numbers of a run: selects the meaningful ones, and computes their trends.
+// Reported numbers of a run: selects the meaningful ones.
 import type { Progress } from '../../../engine/program/events.ts';
 import { isCount } from '../../../models/metrics/progress.ts';
-import { readIteration } from '../../../engine/program/progress.ts';
 
 export type Step = { readonly at: number; readonly clock: number; readonly values: Progress };
 
@@ -93,70 +92,3 @@ export const isLowerBetter = (name: string) =>
 /** True if a metric measures convergence, not the model's quality. */
 export const isConvergenceMetric = (name: string) =>
   ['gap', 'estimatedGap', 'drift'].includes(name);
-
-export type Trend = {
-  readonly name: string;
-  readonly value: number;
-  readonly direction: 'better' | 'worse' | 'level' | 'unknown' | 'diverged';
-  /** Change per pass or clock, as a share of the value. */
-  readonly rate: number;
-  readonly per: 'pass' | 'clock';
-  /** The best value so far, if it is not the last. */
-  readonly best?: number;
-};
-
-/** Number of steps that determine a trend. */
-export const trendWindow = 5;
-/** Smallest relative change per pass that counts as a trend. */
-const minTrendRate = 2e-4;
-
-export type Point = readonly [number, number];
-
-/** Slope of the least-squares line through the points, and its standard error. */
-export function fitSlope(points: readonly Point[]): readonly [slope: number, error: number] {
-  const n = points.length;
-  const mean = (axis: 0 | 1) => points.reduce((sum, point) => sum + point[axis], 0) / n;
-  const [mx, my] = [mean(0), mean(1)];
-  const xx = points.reduce((sum, [x]) => sum + (x - mx) ** 2, 0);
-  const slope = points.reduce((sum, [x, y]) => sum + (x - mx) * (y - my), 0) / xx;
-  if (n < 3) return [slope, 0];
-  const rest = points.reduce((sum, [x, y]) => sum + (y - my - slope * (x - mx)) ** 2, 0);
-  return [slope, Math.sqrt(rest / (n - 2) / xx)];
-}
-
-/** Relative change per step between two points. */
-function relativeRate([x0, y0]: Point, [x1, y1]: Point): number {
-  if (y0 * y1 > 0) return Math.abs((y1 / y0) ** (1 / (x1 - x0)) - 1);
-  return Math.abs(y1 - y0) / (x1 - x0) / (Math.abs(y1) || 1);
-}
-
-export function computeTrend(steps: readonly Step[], name: string): Trend | undefined {
-  const reported = selectCurrentSteps(steps).filter(({ values }) => values[name] !== undefined);
-  const value = reported.at(-1)?.values[name];
-  if (value === undefined) return undefined;
-  const per = reported.every(({ values }) => readIteration(values) !== undefined)
-    ? 'pass'
-    : 'clock';
-  const points = reported.map(({ clock, values }): Point => {
-    return [per === 'pass' ? readIteration(values)! : clock, values[name]!];
-  });
-  const sign = isHigherBetter(name) ? -1 : 1;
-  const finite = points.map(([, y]) => y).filter(Number.isFinite);
-  const best = finite.reduce(
-    (bestSoFar, y) => (sign * y < sign * bestSoFar ? y : bestSoFar),
-    finite[0] ?? value,
-  );
-  const recent = points.slice(-trendWindow);
-  const base = { name, value, per, ...(!Object.is(best, value) && { best }) } as const;
-  if (!Number.isFinite(value)) return { ...base, direction: 'diverged', rate: 0 };
-  const [from, to] = [recent[0], recent.at(-1)];
-  if (!from || !to || from[0] === to[0]) return { ...base, direction: 'unknown', rate: 0 };
-  const [slope, error] = fitSlope(recent);
-  const rate = relativeRate(from, to);
-  const isSignificant = rate > minTrendRate && Math.abs(slope) > error;
-  return {
-    ...base,
-    rate,
-    direction: !isSignificant ? 'level' : sign * slope < 0 ? 'better' : 'worse',
-  };
-}

@@ -39,6 +39,13 @@ export type Note = {
   readonly text: string;
 };
 
+/** `hosts`: their number from then on. */
+type HostChange = {
+  readonly at: number;
+  readonly kind: 'restart' | 'resize';
+  readonly hosts: number;
+};
+
 type Phase = Omit<ScheduleEvent, 'kind'> & { readonly at: number };
 
 const toStatusSample = (sample: ClockSample, { memoryBytes, links }: HostStatus): StatusSample => ({
@@ -66,6 +73,10 @@ export class Run {
   trainingSize: string | undefined;
   /** Number of restarts after a host was lost; time and reason of the last one. */
   restarts = { count: 0, at: 0, text: '' };
+  /** Restarts, and changes of the hosts that needed none. */
+  readonly changes: HostChange[] = [];
+  /** The staleness bound that the hosts report. It differs from that of `begin` if the run has chosen it. */
+  staleness: number | undefined;
   #isScheduled = false;
   readonly #hosts = new Map<number, HostTrack>();
   readonly #steps = new DownsampledSeries<Step>(pointsMax);
@@ -137,18 +148,18 @@ export class Run {
           host.samples.add(toStatusSample({ at, ...sample }, line));
         }
         host.status = line;
+        this.staleness = line.stalenessBound ?? this.staleness;
         return;
       case 'fault':
         return this.#note({ at, rank, kind: 'fault', text: line.fault.message });
       case 'log':
         return this.#note({ at, rank, kind: 'log', text: line.line });
       case 'restart':
-        // After a restart, the counters of all hosts start from 0.
-        for (const one of this.#hosts.values()) delete one.status;
+        this.#changeHosts(line);
         this.restarts = { count: line.restart, at, text: line.text };
         return this.#note({ at, rank, kind: 'warning', text: line.text });
       case 'resize':
-        for (const one of this.#hosts.values()) delete one.status;
+        this.#changeHosts(line);
         return this.#note({ at, rank, kind: 'facts', text: line.text });
       case 'warning':
         return this.#note({ at, rank, kind: 'warning', text: line.text });
@@ -157,6 +168,13 @@ export class Run {
         if (isFirstHost) this.trainingSize ??= dataSize.exec(line.text)?.[1];
         return isFirstHost ? this.#note({ at, rank, kind: 'facts', text: line.text }) : undefined;
     }
+  }
+
+  /** The counters of all hosts start from 0 again. */
+  #changeHosts({ at, kind, hosts }: HostChange): void {
+    for (const one of this.#hosts.values()) delete one.status;
+    this.changes.push({ at, kind, hosts });
+    if (this.changes.length > notesMax) this.changes.shift();
   }
 
   #note(note: Note): void {

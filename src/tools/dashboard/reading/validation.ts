@@ -1,5 +1,6 @@
 // The validation loss of a run: its best round, and whether the model overfits since then.
-import { fitSlope, selectCurrentSteps, trendWindow, type Point, type Step } from './progress.ts';
+import { selectCurrentSteps, type Step } from './progress.ts';
+import { fitSlope, trendWindow, type Point } from './trend.ts';
 import { readIteration } from '../../../engine/program/progress.ts';
 
 const name = 'validationLoss';

@@ -3,14 +3,8 @@ import { traits } from '../../../models/traits/by-model.ts';
 import type { TrainDone } from '../../../jobs/job.ts';
 import type { RunEndLine } from '../log-line.ts';
 import { describeDelay } from './delay.ts';
-import {
-  isHigherBetter,
-  isConvergenceMetric,
-  listMetrics,
-  listTrials,
-  computeTrend,
-  type Trend,
-} from './progress.ts';
+import { isHigherBetter, isConvergenceMetric, listMetrics, listTrials } from './progress.ts';
+import { computeTrend, type Trend } from './trend.ts';
 import { getStepUnit, metricName } from '../../../models/metrics/progress.ts';
 import { resultSentence } from './result.ts';
 import type { Run } from './run.ts';
@@ -45,7 +39,13 @@ const bad = (text: string): Part => ({ text, tone: 'bad' });
 
 const valueText = ({ name, value }: Trend) => `${metricName(name)} ${formatNumber(value)}`;
 
-const changeText = ({ rate, per }: Trend) => `${formatPercent(rate)} per ${per}`;
+/** A slow change is given for as many steps as make it visible. */
+function changeText({ rate, per }: Trend): string {
+  const steps = 10 ** Math.max(0, Math.ceil(Math.log10(1e-4 / rate)));
+  const unit =
+    steps === 1 ? per : `${formatInteger(steps)} ${per === 'pass' ? 'passes' : 'clocks'}`;
+  return `${formatPercent(rate * steps)} per ${unit}`;
+}
 
 const trendVerb = ({ name, direction }: Trend) =>
   (direction === 'better') === isHigherBetter(name) ? 'rises' : 'falls';
@@ -94,17 +94,17 @@ function endSentence(done: TrainDone, at: number, trend: Trend | undefined): Sen
     ? ` ${after}`
     : `: objective ${formatNumber(done.objective)} ${after}`;
   const time = `, in ${formatTimeSpan(at)}.`;
-  if (converged === true) return [good('Converged'), summary + time];
+  if (converged === true && !done.stoppedEarly) return [good('Converged'), summary + time];
   const isImproving =
     trend?.direction === 'better' && trend.rate >= 0.005 && !isConvergenceMetric(trend.name);
   const what = trend?.name === 'objective' ? 'it' : metricName(trend?.name ?? '');
   const more = isImproving ? `; ${what} still ${trendVerb(trend)} ${changeText(trend)}.` : time;
   const head = done.stoppedEarly
-    ? 'Stopped early'
+    ? `Stopped by ${done.stoppedEarly === 'deadline' ? 'the deadline' : done.stoppedEarly}`
     : converged === false
       ? 'Not converged'
       : 'Finished';
-  return [converged === false ? bad(head) : head, summary + more];
+  return [converged === false || done.stoppedEarly ? bad(head) : head, summary + more];
 }
 
 const listFiles = ({ begin }: Run) => begin?.data.map(fileName).join(', ') ?? 'the data';
@@ -144,6 +144,12 @@ function faultSentences({ fault, exitCode }: RunEndLine): Verdict {
   return { state, progress: [bad(head), `: ${first}`], bottleneck: advice ? [advice] : undefined };
 }
 
+/** The latest loss of a host, and what followed; undefined if there was none. */
+export function describeRestart({ restarts: { at, text } }: Run): Sentence | undefined {
+  if (text === '') return undefined;
+  return [bad('Restarted'), ` after ${formatTimeSpan(at)}: ${text.replace('\n', '; ')}.`];
+}
+
 /** `silence`: the reason why no more lines will come. */
 export function buildVerdict(run: Run, silence?: Silence): Verdict {
   const { end } = run;
@@ -162,7 +168,7 @@ export function buildVerdict(run: Run, silence?: Silence): Verdict {
         ? ' The saved model is the best one.'
         : '';
     const progress = overfitting ? [...ended, ' ', ...overfitting, kept] : ended;
-    return { state: 'done', progress, ...details };
+    return { state: end.done.stoppedEarly ? 'stopped' : 'done', progress, ...details };
   }
   if (end !== undefined) return faultSentences(end);
   if (silence) return { state: silence, progress: goneSentence(run, silence, trend), ...delay };

@@ -37,7 +37,7 @@ export const overfittingPanel = () =>
     const pass = readIteration(curve.best.values)!;
     return {
       curves: [{ name: 'validation loss', ink: 'warm', points: zoomToRise(curve) }],
-      scales: { x: 'pass', mark: { x: pass, label: `best: ${formatInteger(pass)}` } },
+      scales: { x: 'pass', marks: [{ x: pass, label: `best: ${formatInteger(pass)}` }] },
       note: 'To overfit less, stop at the best round, regularize more, or train on more rows.',
     };
   });

@@ -11,8 +11,16 @@ import {
   type Step,
 } from '../../reading/progress.ts';
 import { metricName } from '../../../../models/metrics/progress.ts';
+import type { Run } from '../../reading/run.ts';
 import { smoothCurve } from '../../reading/smooth.ts';
-import { createLineChart, runLineStyle, type Curve, type Ink, type Scales } from '../chart.ts';
+import {
+  createLineChart,
+  runLineStyle,
+  type Curve,
+  type Ink,
+  type Mark,
+  type Scales,
+} from '../chart.ts';
 import { h } from '../../../../base/page/dom.ts';
 import { createFrame, createDropdown, type NamedRun } from '../panel.ts';
 import { readValidationCurve } from '../../reading/validation.ts';
@@ -46,10 +54,26 @@ const listTrialCurves = (steps: readonly Step[], axis: Axis): readonly Curve[] =
   }));
 
 /** The position of the round with the lowest validation loss. */
-function markBestRound(steps: readonly Step[], axis: Axis): Scales['mark'] {
+function markBestRound(steps: readonly Step[], axis: Axis): readonly Mark[] {
   const curve = readValidationCurve(steps);
   const [best] = curve ? toPoints([curve.best], curve.name, axis, 0) : [];
-  return best && { x: best[0], label: 'best' };
+  return best ? [{ x: best[0], label: 'best' }] : [];
+}
+
+/** Marks restarts and other changes of the hosts, at the last step before each. */
+function markHostChanges({ changes, steps }: Run, metric: string, axis: Axis): readonly Mark[] {
+  return changes.flatMap(({ at, kind, hosts }) => {
+    const before = toPoints(
+      steps.filter((step) => step.at <= at),
+      metric,
+      axis,
+      0,
+    ).at(-1);
+    const count = `${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
+    return before
+      ? { x: before[0], label: kind === 'restart' ? `restart on ${count}` : count }
+      : [];
+  });
 }
 
 function isWide(curves: readonly Curve[]): boolean {
@@ -100,8 +124,9 @@ export function objectivePanel(onChange: () => void) {
       if (curves.every(({ points }) => points.length < 2)) return false;
       const log = isWide(curves);
       const x: Scales['x'] = axis === 'time' ? 'seconds' : axis;
-      const mark = several || trials.length > 0 ? undefined : markBestRound(steps, axis);
-      chart.draw(curves, { x, log, xFromZero: several, mark });
+      const best = several || trials.length > 0 ? [] : markBestRound(steps, axis);
+      const marks = several ? [] : [...best, ...markHostChanges(runs[0]!.run, name, axis)];
+      chart.draw(curves, { x, log, xFromZero: several, marks });
       const notes = [
         ...(isHigherBetter(name) ? ['Higher is better'] : []),
         ...(isLowerBetter(name) ? ['Lower is better'] : []),
