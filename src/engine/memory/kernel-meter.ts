@@ -133,6 +133,7 @@ export class KernelMeter {
   readonly #nowMs: () => number;
   readonly #clockMs: number;
   readonly #stats = new Map<string, KernelStats>();
+  readonly #recent = new Map<KernelStats, number>();
   #totalMs = 0;
   #random = 1;
 
@@ -159,6 +160,13 @@ export class KernelMeter {
   /** Total milliseconds in kernels so far. */
   totalMs(): number {
     return this.#totalMs;
+  }
+
+  /** The kernels that have run since the last call, with their milliseconds since then. */
+  takeRecent(): readonly (readonly [name: string, ms: number])[] {
+    const recent = Array.from(this.#recent, ([{ name }, ms]) => [name, ms] as const);
+    this.#recent.clear();
+    return recent;
   }
 
   rows(): readonly KernelTimes[] {
@@ -235,6 +243,7 @@ export class KernelMeter {
     stats.ms += ms;
     this.#slots[stats.slot]! += ms;
     this.#totalMs += ms;
+    this.#recent.set(stats, ms + (this.#recent.get(stats) ?? 0));
     stats.calls += stats.interval;
     stats.interval = Math.min(this.#drawInterval(stats), stats.due - stats.calls);
     stats.untilSample = stats.interval;

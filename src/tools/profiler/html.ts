@@ -7,6 +7,7 @@ import { fileName } from '../dashboard/reading/format.ts';
 import type { KernelRow } from './kernel-rows.ts';
 import type { Tracks } from './tracks.ts';
 import { text as script } from './page/client.ts?page';
+import type { ProfileData } from './page/search.ts';
 import { text as style } from './page/style.css?page';
 import { kernelCells, kernelHeads, timeCells, timeHeads, type Profile } from './text.ts';
 
@@ -89,5 +90,7 @@ ${renderHtmlTable('Kernels', kernelHeads, kernelCells(profile))}${next}</section
 /** @returns text of an HTML file */
 export function profilePage(options: PageOptions): string {
   const title = `profile of ${fileName(options.model)}`;
-  return renderHtmlPage({ title, style, script, body: body(options), data: options.tracks });
+  const kernels = options.profile.kernels.map(({ name, seconds }) => ({ name, seconds }));
+  const data: ProfileData = { ...options.tracks, kernels };
+  return renderHtmlPage({ title, style, script, body: body(options), data });
 }

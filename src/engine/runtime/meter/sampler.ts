@@ -1,12 +1,12 @@
 // Samples the current thread's stack with V8's profiler. The profiler takes some 20 ms to start, as V8 first lists all
 // functions. So it starts during the thread's first wait, or once the thread has worked long enough to justify the
-// cost. Until then the thread's track shows the activities that it reports itself. A long run is sampled in segments,
+// cost. Until then the thread's track shows the activities and kernels that it reports. A long run is sampled in segments,
 // each merged before the next begins, which bounds the memory. With too many samples the sampling rate is halved.
 import type { Profiler } from 'node:inspector';
 import { limits } from '../../../base/limits.ts';
 import { Stacks } from './stacks.ts';
 import type { Samples } from './thread-profile.ts';
-import type { Moment, Pause, Wait } from './time-sheet.ts';
+import type { Pause, Wait } from './time-sheet.ts';
 
 /** The sampler's interface to the thread's meter. */
 export type SampledThread = {
@@ -16,11 +16,13 @@ export type SampledThread = {
   waitedMs(): number;
   /** Long waits since the last call. */
   takeLongWaits(): readonly Wait[];
+  /** The milliseconds of each kernel since the last call. */
+  takeKernelTimes(): readonly (readonly [name: string, ms: number])[];
 };
 
 export type Sampler = {
   /** Called while no stacks are sampled: reports the thread's activity since the last call. */
-  recordActivity(now: Moment, describeActivity: () => string): void;
+  recordActivity(nowMs: number, describeActivity: () => string): void;
   /** Starts the profiler, or begins a new segment, if either is due. Otherwise returns at once. */
   tick(nowMs: number): readonly Pause[];
   end(nowMs: number): { samples: Samples; pauses: readonly Pause[] };
@@ -84,7 +86,7 @@ export function createSampler({
   const idleMs = () => performance.eventLoopUtilization(startUtilization).idle;
   const unsampledIdle = (): readonly Pause[] => [{ cause: 'idle', atMs: beganMs, ms: idleMs() }];
   const stacks = new Stacks(beganMs, isHiddenFile);
-  let last = { nowMs: beganMs, kernelMs: 0, idleMs: 0 };
+  let last = { nowMs: beganMs, idleMs: 0 };
   let segmentEndMs = 0;
   const stop = (from: V8Profiler) =>
     stacks.add(from.stop(), thread.takeLongWaits(), 'the profiler');
@@ -94,14 +96,14 @@ export function createSampler({
     return thread.isFree() || nowMs >= beganMs + limits.profileDelayMs;
   };
   return {
-    recordActivity({ nowMs, kernelMs }, describeActivity) {
+    recordActivity(nowMs, describeActivity) {
       // Records at most one report per minIntervalMs. This acts like sampling: a longer activity is more likely to be
       // recorded, so on average each activity gets its true share of the time.
       if (profiler !== undefined || nowMs < last.nowMs + minIntervalMs) return;
-      const now = { nowMs, kernelMs, idleMs: idleMs() };
+      const now = { nowMs, idleMs: idleMs() };
       const idleDeltaMs = now.idleMs - last.idleMs;
       stacks.recordGap(stacks.endMs + idleDeltaMs, 'idle');
-      stacks.recordGap(Math.min(nowMs, stacks.endMs + kernelMs - last.kernelMs), 'kernels');
+      stacks.recordKernels(nowMs, thread.takeKernelTimes());
       // Waking up to find nothing to do is not activity.
       stacks.recordGap(
         nowMs,

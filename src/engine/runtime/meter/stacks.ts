@@ -5,6 +5,7 @@
 //                      runs: node 3 for 1.0 ms, node 7 for 5.1 ms, …
 import type { Profiler } from 'node:inspector';
 import { limits } from '../../../base/limits.ts';
+import { sumBy } from '../../../base/lists.ts';
 import { addRun, halveRuns } from './runs.ts';
 import { causeNames, type Frame, type Samples } from './thread-profile.ts';
 import type { Pause, Wait } from './time-sheet.ts';
@@ -83,6 +84,13 @@ export class Stacks {
   /** Records the time until `toMs`, which has no profile, under the label `gap`. */
   recordGap(toMs: number, gap: string): void {
     this.#appendRun(this.#child(0, labelFrame(gap)), toMs * 1000 - this.#endUs);
+  }
+
+  /** Records timed kernels in a time without a profile. Their times are estimates, and shrink to end by `toMs`. */
+  recordKernels(toMs: number, times: readonly (readonly [name: string, ms: number])[]): void {
+    const scale = Math.min(1, (toMs - this.endMs) / sumBy(times, ([, ms]) => ms));
+    for (const [name, ms] of times)
+      if (ms > 0) this.#appendRun(this.#child(0, kernelFrame(name)), 1000 * ms * scale);
   }
 
   /** Halves the runs if they exceed the limit. Returns true if so: the sampler should then sample less often. */

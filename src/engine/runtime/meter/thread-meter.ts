@@ -142,6 +142,7 @@ function createTrack(
       isFree: () => isIdle || sheet.cause === 'waiting',
       waitedMs: () => sheet.waitedMs,
       takeLongWaits: () => sheet.takeLongWaits(),
+      takeKernelTimes: () => meter.takeRecent(),
     },
     isHiddenFile: (url) => url === import.meta.url,
   });
@@ -153,7 +154,7 @@ function createTrack(
   };
   const enter = (cause: Cause, target?: string) => {
     const now = moment();
-    sampler.recordActivity(now, describeActivity);
+    sampler.recordActivity(now.nowMs, describeActivity);
     sheet.enter(cause, now, target);
     for (const pause of sampler.tick(now.nowMs)) sheet.recordPause(pause);
   };

@@ -2,14 +2,14 @@
 import { byId, h, setStyles } from '../../../base/page/dom.ts';
 import type { Frame } from '../../../engine/runtime/meter/thread-profile.ts';
 import { formatTimeSpan } from '../../dashboard/reading/format.ts';
-import type { Tracks } from '../tracks.ts';
 import { Axis, Flame, type FlameOptions } from './flame.ts';
 import { foldLibrary } from './fold.ts';
 import { classifyFrame, kinds, type Kind } from './kinds.ts';
 import { mergeStacks, overTime, topOverTime, sumNodeTimes } from './levels.ts';
 import { renderRuler } from './ruler.ts';
+import { describeMatches, includesQuery, matchesFrame, type ProfileData } from './search.ts';
 
-const unfolded = JSON.parse(byId('data').textContent ?? '') as Tracks;
+const unfolded = JSON.parse(byId('data').textContent ?? '') as ProfileData;
 const folded = foldLibrary(unfolded);
 let profile = folded;
 const getFrame = (node: number): Frame => profile.frames[profile.nodeFrames[node]!]!;
@@ -24,11 +24,8 @@ const timeText = (us: number) => formatTimeSpan(us / 1e6);
 const formatLocation = ([, file, line]: Frame) =>
   file === '' ? '' : `, ${file}${line > 0 ? `:${line}` : ''}`;
 
-const matchesSearch = ([name, file]: Frame) => {
-  const query = search.value.trim().toLowerCase();
-  if (query === '') return undefined;
-  return `${name} ${file}`.toLowerCase().includes(query);
-};
+const matchesSearch = (frame: Frame) =>
+  search.value.trim() === '' ? undefined : matchesFrame(frame, search.value);
 
 const axes = { stacks: new Axis(), time: new Axis() };
 let totals: readonly number[] = [];
@@ -53,24 +50,18 @@ function drawStacks(): void {
   totals = sumNodeTimes(profile, chosen, (node) => !hiddenKinds.has(classifyFrame(getFrame(node))));
   stacks.show(mergeStacks(profile, totals));
   axes.stacks.measure(Math.max(1, totals[0]!));
-  showMatchShare();
+  showMatches();
 }
 
-/** Shows the share of time spent in frames that match the search. Nested matches count once. */
-function showMatchShare(): void {
-  if (search.value.trim() === '') {
-    status.textContent = `${timeText(totals[0]!)} in total`;
-    return;
-  }
-  const inside = [matchesSearch(getFrame(0)) === true];
-  let us = 0;
-  for (let node = 1; node < profile.parents.length; node++) {
-    const parent = inside[profile.parents[node]!]!;
-    const isMatch = matchesSearch(getFrame(node)) === true;
-    if (isMatch && !parent) us += totals[node]!;
-    inside.push(parent || isMatch);
-  }
-  status.textContent = `${timeText(us)} in matching frames, ${((100 * us) / totals[0]!).toFixed(1)}%`;
+/** Shows the time of what matches the search, and marks it in the table of kernels. */
+function showMatches(): void {
+  const query = search.value.trim();
+  status.textContent =
+    query === ''
+      ? `${timeText(totals[0]!)} in total`
+      : describeMatches({ ...profile, kernels: unfolded.kernels }, totals, query);
+  for (const name of document.querySelectorAll('[aria-label="Kernels"] tbody th'))
+    name.classList.toggle('found', query !== '' && includesQuery(name.textContent, query));
 }
 
 /** A strip with the activity of a thread, which opens to show all of its stacks. */
@@ -123,7 +114,7 @@ busyOnly.addEventListener('change', drawStacks);
 search.addEventListener('input', () => {
   axes.stacks.redraw();
   axes.time.redraw();
-  showMatchShare();
+  showMatches();
 });
 byId('whole').addEventListener('click', () => {
   axes.stacks.showAll();

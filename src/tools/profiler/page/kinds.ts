@@ -22,7 +22,6 @@ export function classifyFrame([name, file, line, , isUserCode]: Frame): Kind {
   if (isUserCode) return 'user';
   if (name.startsWith('waiting for ')) return 'wait';
   if (name === 'idle') return 'idle';
-  if (name === 'kernels') return 'kernel';
   if (name === 'garbage collection') return 'garbage';
   if (file === '' && scriptLabels.has(name)) return 'script';
   if (file === '' || file.startsWith('node:')) return 'engine';
