@@ -10,6 +10,7 @@ import { createPageData, shortenText } from '../../../src/jobs/map/page-data.ts'
 import { listRowColors, noColor, scaleStops } from '../../../src/jobs/map/page/colors.ts';
 import { renderMapPage } from '../../../src/jobs/map/page/html.ts';
 import { drawScatter, findNearestRow } from '../../../src/jobs/map/page/scatter.ts';
+import { createRowSelector } from '../../../src/jobs/map/page/selection.ts';
 import { panBy, toScreen, zoomBy } from '../../../src/jobs/map/page/viewport.ts';
 import { findBrowser, withBrowser } from '../../helpers/browser.ts';
 import { withFolder } from '../../helpers/command.ts';
@@ -78,6 +79,23 @@ test('map page: after any zoom and pan, a point is drawn and found at its screen
   assert.equal([find(x + 11), find(x + 13)], [3, undefined]);
 });
 
+test('map page: a search needs all its words, in any case, and narrows the selected cluster', () => {
+  const data = createGrid(5, [
+    toColumn(
+      'town',
+      upTo(25).map((row) => (row % 2 ? 'Köln' : 'Bonn')),
+    ),
+  ]);
+  const selectRows = createRowSelector(data);
+  const select = (query: string, code?: number) =>
+    selectRows({ query, code, coloring: data.colorings[0] });
+  assert.is(select(' '), undefined);
+  assert.equal(select('', -1), [2, 7, 12, 17, 22]);
+  assert.equal(select('KOLN', -1), [7, 17]);
+  assert.equal(select('bonn 24'), [24]);
+  assert.equal(select('Paris'), []);
+});
+
 const browser = all ? findBrowser() : undefined;
 if (browser === undefined) {
   process.stdout.write('SKIPPED the page of a map in a browser: npm run test:all\n');
@@ -111,6 +129,15 @@ if (browser === undefined) {
           await showMiddle('text 221cluster: 1');
           assert.equal(await tab.barriers(), [], `${width} px, dark: ${dark}`);
         }
+        assert.equal(await tab.read('#count'), ['210 rows with cluster: 1']);
+        await tab.click('Show more rows');
+        assert.is((await tab.read('#rows li')).length, 200);
+        await tab.fill('Search', 'TEXT 439');
+        assert.equal(await tab.read('#rows small'), ['<img src=x> text 439']);
+        await focus('#rows button');
+        assert.match(await tab.evaluate<string>(tip), 'text 439cluster: 1');
+        await showMiddle('text 439');
+        await tab.fill('Search', '');
         await focus('select');
         await tab.press('ArrowDown');
         await tab.until('document.querySelector(".ends")?.textContent === "≤ 4≥ 436"');

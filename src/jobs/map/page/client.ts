@@ -1,15 +1,18 @@
-// The script of a map's page: it keeps the viewport, the colours and the highlighted category, and draws when they change.
+// The script of a map's page: it keeps the viewport, the colours and the selected rows, and draws when they change.
 import { byId, h, setStyles } from '../../../base/page/dom.ts';
 import { listRowColors, mixColors, noColor } from './colors.ts';
 import { listenToGestures, resetView, zoomStep } from './gestures.ts';
-import { createLegend, createRowDetails } from './legend.ts';
+import { createLegend, createRowDetails, createRowList } from './legend.ts';
 import { drawScatter, findNearestRow, type Points } from './scatter.ts';
+import { createRowSelector } from './selection.ts';
 import type { Coloring, MapData } from './types.ts';
 import { toScreen, zoomBy, type Point, type Viewport } from './viewport.ts';
 
 const data = JSON.parse(byId('data').textContent) as MapData;
 const canvas = byId('plot') as HTMLCanvasElement;
 const context = canvas.getContext('2d')!;
+const search = byId('search') as HTMLInputElement;
+const selectRows = createRowSelector(data);
 const [clusters] = data.colorings;
 
 const measureSide = (values: readonly number[]) =>
@@ -27,8 +30,10 @@ function selectPoints(rows: Int32Array): Points {
 
 let viewport: Viewport = { width: 1, height: 1, extent, center: { x: 0, y: 0 }, zoom: 1 };
 let coloring: Coloring = clusters;
-/** The code of the category that stands out. */
-let highlighted: number | undefined;
+/** The code of the category that is selected in the legend. */
+let code: number | undefined;
+/** The rows that stand out. */
+let highlighted: ReadonlySet<number> | undefined;
 let scene = { ...selectPoints(order), colors: new Int32Array(), background: 0 };
 /** The points that the pointer can find. */
 let reachable: Points = scene;
@@ -98,9 +103,7 @@ function paint(): void {
   const channels = getComputedStyle(canvas).backgroundColor.match(/\d+/g)!.slice(0, 3);
   const background = channels.reduce((color, channel) => 256 * color + Number(channel), 0);
   const rowColors = listRowColors(coloring);
-  const codes = coloring.kind === 'categories' ? coloring.codes : [];
-  const isStrong = (row: number) =>
-    highlighted === undefined ? rowColors[row] !== noColor : codes[row] === highlighted;
+  const isStrong = (row: number) => highlighted?.has(row) ?? rowColors[row] !== noColor;
   const strong = order.filter(isStrong);
   const rows = new Int32Array(order.length);
   rows.set(order.filter((row) => !isStrong(row)));
@@ -112,9 +115,34 @@ function paint(): void {
   requestFrame();
 }
 
-function highlight(code: number | undefined): void {
-  highlighted = code;
+/** Shows a row of the list, after moving to it if it is out of view. */
+function revealRow(row: number): void {
+  const { x, y } = locateRow(row);
+  if (x < 0 || x > viewport.width || y < 0 || y > viewport.height)
+    move((current) => ({ ...current, center: { x: data.x[row]!, y: data.y[row]! } }));
+  showRow(row);
+}
+
+/** Highlights and lists the rows that the search and the legend select. */
+function select(): void {
+  const rows = selectRows({ query: search.value, coloring, code });
+  highlighted = rows && new Set(rows);
+  const label =
+    coloring.kind === 'categories' &&
+    code !== undefined &&
+    (coloring.categories[code]?.label ?? coloring.noneLabel);
+  const count = `${rows?.length.toLocaleString('en-US')} ${rows?.length === 1 ? 'row' : 'rows'}`;
+  byId('count').textContent = rows
+    ? count + (label === false ? '' : ` with ${coloring.name}: ${label}`)
+    : '';
+  byId('rows').replaceChildren(...(rows ? createRowList(data, rows, revealRow) : []));
+  byId('rows').scrollTop = 0;
   paint();
+}
+
+function highlight(selected: number | undefined): void {
+  code = selected;
+  select();
 }
 
 function colorBy(index: number): void {
@@ -137,6 +165,7 @@ const menu = byId('color') as HTMLSelectElement;
 menu.append(...data.colorings.map(({ name }) => h('option', {}, name)));
 menu.selectedIndex = data.initial;
 menu.addEventListener('change', () => colorBy(menu.selectedIndex));
+search.addEventListener('input', select);
 byId('in').addEventListener('click', () => move((current) => zoomBy(current, zoomStep)));
 byId('out').addEventListener('click', () => move((current) => zoomBy(current, 1 / zoomStep)));
 byId('reset').addEventListener('click', () => move(resetView));

@@ -30,10 +30,13 @@ function renderBody({ title, contents, data }: MapPage): string {
 <div id="tip" role="status"></div>
 </div>
 <div id="side" class="panel">
+<label>Search <input type="search" id="search" autocomplete="off"></label>
 <label>Color by <select id="color"></select></label>
 <div id="legend"></div>
+<p id="count" role="status"></p>
+<div id="rows"></div>
 </div>
-<p id="help" class="note">Point at a row to read it. Drag to move, scroll to zoom, and select an entry of the legend to highlight it.
+<p id="help" class="note">Point at a row to read it. Drag to move, scroll to zoom, and search or select an entry of the legend to list its rows.
 With the keyboard: arrows move, + and − zoom, and Enter shows the row in the middle.
 The axes have no unit, and the distances between clusters mean little.</p>
 </main>

@@ -1,6 +1,7 @@
-// The legend of a map, and the details of one row.
+// The legend of a map, the list of selected rows, and the details of one row.
 import { button, h, setStyles } from '../../../base/page/dom.ts';
 import { getCategoryColor, scaleStops, toCssColor } from './colors.ts';
+import { nameRow } from './selection.ts';
 import type { CategoryColoring, Coloring, MapData, ScaleColoring } from './types.ts';
 
 /** Categories in a legend, at most. */
@@ -13,8 +14,6 @@ const formatValue = (value: number, { isDate }: ScaleColoring) =>
 
 const createSwatch = (code: number) =>
   setStyles(h('i'), { background: toCssColor(getCategoryColor(code)) });
-
-const nameRow = ({ ids }: MapData, row: number) => ids?.[row] || `row ${formatCount(row + 1)}`;
 
 /** `onSelect`: called with the code of the category to highlight, or undefined for all. */
 function createCategoryLegend(
@@ -94,4 +93,34 @@ export function createRowDetails(data: MapData, coloring: Coloring, row: number)
     ...(text ? [h('p', { dir: 'auto' }, text)] : []),
     ...values.map((value) => h('small', {}, value)),
   ];
+}
+
+/** Rows that a list shows at first, and adds with each click. */
+const pageRows = 100;
+
+/** `onShow`: called with the row that is pointed at. */
+export function createRowList(
+  data: MapData,
+  rows: readonly number[],
+  onShow: (row: number) => void,
+): readonly HTMLElement[] {
+  const list = h('ul');
+  function createItem(row: number): HTMLElement {
+    const text = data.texts?.[row];
+    const parts = [
+      h('bdi', {}, nameRow(data, row)),
+      ...(text ? [h('small', { dir: 'auto' }, text)] : []),
+    ];
+    const item = button({}, () => onShow(row), ...parts);
+    for (const event of ['pointerenter', 'focus']) item.addEventListener(event, () => onShow(row));
+    return h('li', {}, item);
+  }
+  function appendPage(): void {
+    const from = list.children.length;
+    list.append(...rows.slice(from, from + pageRows).map(createItem));
+    more.hidden = list.children.length === rows.length;
+  }
+  const more = button({ class: 'field' }, appendPage, 'Show more rows');
+  appendPage();
+  return [list, more];
 }
