@@ -81,8 +81,20 @@ export const interfaces: readonly GroupInterface[] = [
       'src/data/table/codes.ts',
     ],
   },
-  // Files as tables in memory, for `readTable`.
-  { users: ['apps'], entries: ['src/data/read/read-files.ts', 'src/data/read/contents.ts'] },
+  // Files as tables in memory, for `readTable` and the training page.
+  {
+    users: ['apps'],
+    entries: [
+      'src/data/read/read-files.ts',
+      'src/data/read/contents.ts',
+      'src/data/copy/all-cells.ts',
+    ],
+  },
+  // Tables as pages read them, without kernels.
+  {
+    users: ['models', 'apps'],
+    entries: ['src/data/probe/split-text.ts', 'src/data/table/saved-columns.ts'],
+  },
   // Copying columns of the input to a job's output.
   { users: ['jobs'], entries: ['src/data/copy/copier.ts'] },
   // The model interface, the registry, storage, metrics and explanations. No solver is in it.
@@ -197,7 +209,6 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
   'src/data/load/session.ts': ['src/jobs/read/input.ts'],
   'src/data/offsets/fit.ts': ['src/apps/api/inputs/matrix-offsets.ts'],
   'src/data/convert/encoding/names.ts': ['src/jobs/read/file-options.ts'],
-  'src/data/convert/normalize-lines.ts': ['src/apps/tab/page/text.ts'],
   'src/data/convert/splits.ts': ['src/jobs/prepare/split-folder.ts'],
   'src/data/convert/part-files.ts': ['src/jobs/prepare/split-folder.ts'],
   'src/data/convert/paths.ts': ['src/jobs/prepare/split-folder.ts'],
@@ -214,14 +225,13 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
   'src/data/parse/thread.ts': ['src/jobs/host/inline-host.ts'],
   'src/data/parse/word.ts': ['src/models/anywhere/words.ts'],
   'src/data/tidy/total-names.ts': ['src/jobs/predict/preview.ts'],
-  'src/data/tidy/totals.ts': ['src/models/anywhere/page/predictions.ts'],
+  'src/data/tidy/totals.ts': ['src/models/anywhere/page/table.ts'],
   'src/data/probe/id-span.ts': ['src/apps/api/inputs/ratings.ts'],
   'src/data/shuffle/permutation.ts': ['src/models/nets/holdout.ts'],
   'src/data/shuffle/samples.ts': [
     'src/models/linear/solvers/dual/solve.ts',
     'src/models/core/prepare/shuffling.ts',
   ],
-  'src/data/table/derived-features.ts': ['src/models/explain/fields.ts'],
   'src/data/table/rewritten-names.ts': ['src/models/anywhere/cells.ts'],
   'src/engine/parameter-server/sparse-rows.ts': ['src/jobs/custom/program-result.ts'],
   'src/engine/supervisor/checkpoint-barrier.ts': [

@@ -3,7 +3,8 @@
 import { formatTruncatedList } from '../../base/lists.ts';
 import type { Session } from '../load/session.ts';
 import { findRoleCandidates } from '../probe/roles.ts';
-import { deduplicateNames, scanFirstRows } from '../probe/csv.ts';
+import { deduplicateNames } from '../../base/column-names.ts';
+import { scanFirstRows } from '../probe/csv.ts';
 import { haveSameHeadings, listHeadings, type CsvShape } from '../probe/shapes.ts';
 import {
   convertFile,

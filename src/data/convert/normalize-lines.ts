@@ -58,7 +58,7 @@ function createJoiner(path: string, delimiter: string) {
     const text = record[line - (number - record.length + 1)]?.raw ?? '';
     const remedy = text.includes('\\"') ? 'write "" for \\"' : 'close it, or double the quote';
     const rule = `a quoted field begins here and is not closed; ${remedy}`;
-    const column = Buffer.byteLength(text.slice(0, at)) + 1;
+    const column = new TextEncoder().encode(text.slice(0, at)).length + 1;
     const excerpt = quoteExcerpt(text.slice(at, at + 50));
     return positionedError(path, line, column, rule, excerpt);
   };

@@ -81,7 +81,7 @@ export function readDelimitedRows(
   thread.arena.reserveScratch(1);
   try {
     const { begin = thread.text, end = begin } =
-      withBytes(source.path, (file) => readChunk(thread, file, source, chunk)) ?? {};
+      withBytes(source.text ?? source.path, (file) => readChunk(thread, file, source, chunk)) ?? {};
     const lines = { thread, task: { ...task, rules }, begin, end, done: createParseProgress() };
     feedLines(hasColons ? replaceColons(lines) : lines, rules, { rowBytes: 0, wordFactor: 0, run });
   } finally {

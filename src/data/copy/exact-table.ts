@@ -1,7 +1,7 @@
 // A file whose columns are read as exact values (cells/exact-values.ts), and how columns are found in it by name.
 import type { ExactField, ExactType } from '../cells/exact-values.ts';
 import type { RowChunk } from '../columns/source.ts';
-import { deduplicateNames } from '../probe/csv.ts';
+import { deduplicateNames } from '../../base/column-names.ts';
 import { matchColumns } from '../../base/column-names.ts';
 
 /** Some rows, with the values of each requested column. */

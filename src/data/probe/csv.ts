@@ -15,30 +15,10 @@ import {
   retryOrFailEmpty,
   type FileHead,
 } from './head.ts';
+import { deduplicateNames } from '../../base/column-names.ts';
 import { formatTruncatedList, findIndices } from '../../base/lists.ts';
 import { detectLayout } from '#readers/data/probe/layout';
 import { sampleColumn } from '../offsets/fit.ts';
-
-/**
- * Makes column names unique by numbering the repeats, as pandas and R do: score, group, score.1. Empty names stay
- * empty.
- */
-export function deduplicateNames(headings: readonly string[]): readonly string[] {
-  const taken = new Set(headings);
-  if (taken.size === headings.length) return headings;
-  const seen = new Map<string, number>();
-  return headings.map((heading) => {
-    const before = seen.get(heading);
-    seen.set(heading, before ?? 0);
-    if (heading === '' || before === undefined) return heading;
-    let number = before + 1;
-    while (taken.has(`${heading}.${number}`)) number++;
-    seen.set(heading, number);
-    const name = `${heading}.${number}`;
-    taken.add(name);
-    return name;
-  });
-}
 
 function describeDuplicateNames(
   headings: readonly string[],

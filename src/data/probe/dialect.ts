@@ -13,7 +13,7 @@ import type { HeadLine } from './head.ts';
 import { findHeader, isHeaderWithoutIndex } from './header.ts';
 import type { Dialect, SplitLine } from './table-lines.ts';
 import { describeTitles } from '../tidy/findings.ts';
-import { selectTidyRules } from '#readers/data/tidy/stage';
+import { selectHeadRules } from '#readers/data/tidy/head-rules';
 
 const split = (lines: readonly HeadLine[], delimiter: string): SplitLine[] =>
   lines.map((line) => ({ line, cells: splitCells(line.text, delimiter) }));
@@ -25,7 +25,7 @@ export function selectTableLines(all: readonly HeadLine[], hints: TableHints) {
   const declared = /^\s*"?sep=(.)"?\s*$/i.exec(all[0]?.text ?? '')?.[1];
   const lines = declared === undefined ? all : all.slice(1);
   const delimiter = hints.delimiter ?? declared;
-  const comments = selectTidyRules(hints)?.separateComments(
+  const comments = selectHeadRules(hints)?.separateComments(
     lines,
     (plain) => delimiter ?? findDelimiter(listTexts(plain), hints),
   );
@@ -36,7 +36,7 @@ export function selectTableLines(all: readonly HeadLine[], hints: TableHints) {
 function findBegin(rows: readonly SplitLine[], width: number, hints: TableHints) {
   if (hints.headings !== undefined && 2 * (rows[0]?.cells.length ?? 0) > width)
     return { titles: 0, table: rows };
-  const titles = selectTidyRules(hints)?.countTitles(rows, width, hints.header);
+  const titles = selectHeadRules(hints)?.countTitles(rows, width, hints.header);
   const begin = titles ?? Number(rows[0]?.cells.length === width - 1);
   const plain = { titles: titles ?? 0, table: rows.slice(titles), beside: undefined };
   const above = rows[begin - 1];
@@ -68,7 +68,7 @@ function checkDelimiter(delimiter: string | undefined): void {
 /** Determines the dialect from the lines of a file's head. @throws ERR_CONFIG for an option that is no delimiter */
 export function readDialect(all: readonly HeadLine[], hints: TableHints): Dialect {
   checkDelimiter(hints.delimiter);
-  const tidy = selectTidyRules(hints);
+  const tidy = selectHeadRules(hints);
   const {
     lines,
     comments,

@@ -60,7 +60,7 @@ export type CsvShape = {
   readonly unused?: readonly number[];
   /** The field with the groups of a training set: `markGroupColumn` in table/profile.ts. */
   readonly groupField?: number;
-  /** Unique column names (`deduplicateNames` in csv.ts), '' for an unnamed column; empty without a header. */
+  /** Unique column names (`deduplicateNames`), '' for an unnamed column; empty without a header. */
   readonly names: readonly string[];
   /** The names exactly as written in the header. */
   readonly headings: readonly string[];

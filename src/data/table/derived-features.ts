@@ -4,6 +4,7 @@
 //     admitted, left      two dates            the days between them, too
 //     BP                  120/80               two numbers
 //     tools               Excel;R              a boolean for each choice
+import { monthNames } from '../../base/format-day.ts';
 import { splitAmount } from '../cells/amounts.ts';
 import { parseDate } from '../cells/dates.ts';
 import { isIdListText } from '../cells/integer-tags.ts';
@@ -30,20 +31,6 @@ import type { TypeInference, ColumnType } from './column-type.ts';
 import type { FieldMapping } from './field-mapping.ts';
 
 const weekdays = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'];
-export const monthNames = [
-  'January',
-  'February',
-  'March',
-  'April',
-  'May',
-  'June',
-  'July',
-  'August',
-  'September',
-  'October',
-  'November',
-  'December',
-];
 const hours = Array.from({ length: 24 }, (_, hour) => String(hour));
 
 /** Date parts become features only if the dates span at least `days` days, and there are at least `rows` rows. */

@@ -8,9 +8,9 @@ import { SystemError } from '../../base/errors.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import { findRewritten } from './rewritten-names.ts';
-import { uniqueBySourceColumn, type ColumnRef, type Schema } from '../../engine/dataset/schema.ts';
+import { uniqueBySourceColumn, type Schema } from '../../engine/dataset/schema.ts';
 import { listSchemaColumns } from './targets.ts';
-import { deduplicateNames } from '../probe/csv.ts';
+import { listSavedColumns, type SavedColumn } from './saved-columns.ts';
 import { findIndices, groupBy, formatTruncatedList } from '../../base/lists.ts';
 import { findSourceLine } from '../convert/record-lines.ts';
 import { foldName } from '../../base/column-names.ts';
@@ -18,36 +18,6 @@ import { foldName } from '../../base/column-names.ts';
 /** Groups the field indices of a file by their names, normalized with `key`. */
 const groupFields = (names: readonly string[], key: (name: string) => string) =>
   groupBy(names.keys(), (field) => key(names[field]!));
-
-type SavedColumn = {
-  readonly name: string;
-  readonly heading: string;
-  readonly at: number;
-  readonly role: 'needed' | 'aside' | 'label' | 'out';
-};
-
-/** All columns of the training data, in order. Duplicate names, which a schema may have, are made unique. */
-function listSavedColumns({
-  features,
-  leftOut,
-  label,
-  targets = [],
-}: Schema): readonly SavedColumn[] {
-  const withRole = (role: SavedColumn['role'], { name, heading = name, at }: ColumnRef) => {
-    return { name, heading, at, role };
-  };
-  const all = [
-    ...uniqueBySourceColumn(features).map(({ part, aside, ...feature }) => {
-      const column = part === undefined ? feature : { ...feature, name: part.column };
-      return withRole(aside === true ? 'aside' : 'needed', column);
-    }),
-    ...leftOut.map((column) => withRole('out', column)),
-    ...targets.map((column) => withRole('aside', column)),
-    ...(label === null ? [] : [withRole('label', label)]),
-  ].sort((a, b) => a.at - b.at);
-  const names = deduplicateNames(all.map(({ name }) => name));
-  return all.map((column, i) => ({ ...column, name: names[i] ?? column.name }));
-}
 
 const formatHeadingCount = (heading: string, count: number) => {
   const columns = count === 1 ? '1 column' : `${count} columns`;

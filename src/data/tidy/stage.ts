@@ -11,22 +11,15 @@
 //   image-list.ts        titles and notes of a table that lists images
 //   merged-cells.ts      merged cells of a workbook
 //
-// A probe gets the rules from `selectTidyRules`, and records their findings as `Probe.tidying`. The steps after the
-// probe (clear-lines.ts, repeated-headers.ts) run only for a file that has this record.
-import { separateComments } from './comments.ts';
-import { findMetadataLines, joinHeaderLines } from './header-lines.ts';
+// A probe gets the rules from `selectTidyRules` and head-rules.ts, and records their findings as `Probe.tidying`. The
+// steps after the probe (clear-lines.ts, repeated-headers.ts) run only for a file that has this record.
 import { trimImageList } from './image-list.ts';
 import { createMarginFilter } from './margins.ts';
 import { detectPivotLayout } from './pivot.ts';
 import { detectQuotedLayout, detectTransposedLayout } from './reshape.ts';
 import { findSummaryLines } from './summary-lines.ts';
-import { countTitles } from './titles.ts';
 
 const rules = {
-  separateComments,
-  countTitles,
-  joinHeaderLines,
-  findMetadataLines,
   findSummaryLines,
   createMarginFilter,
   detectPivotLayout,

@@ -1,6 +1,10 @@
 // Builds a self-contained HTML page that embeds a model and predicts in the browser.
 import { text as script } from '../../models/anywhere/page/client.ts?page';
-import { listRequiredColumns } from '../../models/anywhere/page/predictions.ts';
+import {
+  listRequiredColumns,
+  nameAllColumns,
+  namePrediction,
+} from '../../models/anywhere/page/columns.ts';
 import { text as style } from '../../models/anywhere/page/style.css?page';
 import { renderHtmlPage } from '../../base/page/document.ts';
 import { escapeHtml } from '../../base/page/escape-html.ts';
@@ -9,7 +13,6 @@ import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
 import { isEnsemble, type EnsembleFacts } from '../../models/ensemble/stored.ts';
 import type { ModelCard } from '../../models/store/card.ts';
 import { traits } from '../../models/traits/by-model.ts';
-import { isInFamily } from '../../models/traits/families.ts';
 
 type Card = Pick<ModelCard, 'model' | 'facts'> & Partial<Pick<ModelCard, 'training'>>;
 
@@ -77,16 +80,14 @@ function renderBody(title: string, columns: readonly string[], card: Card): stri
   const warning = describeEarlyStop('This model', card);
   const note = warning === undefined ? '' : `<p><b>${escapeHtml(warning)}.</b></p>\n`;
   return `<header><h1>${escapeHtml(title)}</h1>
-${note}<p class="about">Choose a table with the columns ${columns.map((name) => `<b>${escapeHtml(name)}</b>`).join(', ')} to get a prediction for each row.
+${note}<p class="about">Choose a table with the columns ${columns.map((name) => `<b>${escapeHtml(name)}</b>`).join(', ')} to get a prediction for each row, or type one row.
 The page works offline, and your data never leaves this computer.</p></header>
 <main>
-<div class="drop"><input type="file" id="file" accept=".csv,.tsv,.txt,.xlsx,.json,.jsonl,.ndjson,.gz" aria-label="A table: CSV, TSV, Excel or JSON">
+<div class="drop"><p id="choose"></p>
 <p>CSV, TSV, Excel or JSON. You can also drop the file here, or paste cells from a spreadsheet.</p></div>
-<p id="said" role="status"></p>
-<div id="encodings"></div>
+<div id="row"></div>
 <div id="result"></div>
-<details class="holds"><summary>What is in this file?</summary><p>${escapeHtml(describeContents(card))}</p>
-<p>“Top features” shows each value's effect: the prediction minus the prediction with that value missing.</p></details>
+<details class="holds"><summary>What is in this file?</summary><p>${escapeHtml(describeContents(card))}</p></details>
 </main>`;
 }
 
@@ -95,15 +96,14 @@ export function renderModelPage(saved: Card, weights: Uint8Array, title?: string
   const { model, facts } = saved;
   // The rest of the card is left out, because it contains local paths.
   const card = { model, facts };
-  const schema = readSchema(card)!;
-  const label = schema.label?.name || (isInFamily(card, 'centers') ? 'cluster' : 'prediction');
+  const schema = nameAllColumns(readSchema(card)!);
   const columns = listRequiredColumns(schema);
-  const heading = title ?? `Predict ${label}`;
+  const heading = title ?? `Predict ${namePrediction(model, schema)}`;
   return renderHtmlPage({
     title: heading,
     style,
     script,
     body: renderBody(heading, columns, saved),
-    data: { card, weights: Buffer.from(weights).toString('base64'), label, columns },
+    data: { card, weights: Buffer.from(weights).toString('base64') },
   });
 }

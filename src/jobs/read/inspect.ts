@@ -3,6 +3,7 @@ import { SystemError } from '../../base/errors.ts';
 import { formatMessage, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { inspectFile, type Inspection } from '../../data/inspect.ts';
+import type { LoadOptions } from '../../data/load-samples.ts';
 import { isRereadable } from './read-again.ts';
 import { withHost } from '../host/job-host.ts';
 import { readSamples, createReadOptions, withLoaders, type ReadContext } from './input.ts';
@@ -33,7 +34,12 @@ async function checkLeakage(
   }
 }
 
-export function inspectJob(job: InspectJob, hooks: JobHooks): Promise<JobDone> {
+/** `observer` watches the loads that describe the files. */
+export function inspectJob(
+  job: InspectJob,
+  hooks: JobHooks,
+  observer?: LoadOptions['observer'],
+): Promise<JobDone> {
   const { makeHost } = hooks;
   const quiet = { ...hooks, onEvent: () => undefined };
   return withHost({ threads: job.threads, makeHost }, (host) =>
@@ -48,6 +54,7 @@ export function inspectJob(job: InspectJob, hooks: JobHooks): Promise<JobDone> {
           label,
           table,
           imageSize,
+          observer,
           several: true,
           manyCategories: true,
           omitsCells: job.omitsCells,

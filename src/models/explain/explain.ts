@@ -35,6 +35,8 @@ import {
 } from './permutation-importance.ts';
 import { writeContributions } from '#node/models/explain/contributions';
 import { iterateShapValues, listShapFeatures, type ShapValues } from './shap-values.ts';
+import { listShapValues } from './row-values.ts';
+import { countSampleRows } from './shapley-paths.ts';
 import { countOffsetDigits } from '../core/prepare/label-offset.ts';
 import { createTensorLookup } from '../store/tensors.ts';
 import { copyTensor } from '../store/windows.ts';
@@ -98,16 +100,14 @@ async function explainRow(
   { fields, sharesOf, margin }: Explainer,
   { number, single, cells, prediction }: PredictedRow,
 ): Promise<RowExplanation> {
-  const { mean, adds } = await sharesOf(cells);
-  const parts = fields.map((field, i) => {
-    return { name: field.name, featureValue: formatCell(field, cells), value: adds[i]! };
+  const margins = Array.from((await margin?.load(single)) ?? [], (value) => {
+    return { name: margin!.name, featureValue: formatShort(value), value };
   });
-  for (const value of (await margin?.load(single)) ?? [])
-    parts.push({ name: margin!.name, featureValue: formatShort(value), value });
-  const score = parts.reduce((sum, { value }) => sum + value, mean);
-  const nonzero = parts.filter((part) => part.value !== 0);
-  nonzero.sort((a, b) => Math.abs(b.value) - Math.abs(a.value));
-  return { number, prediction, baseValue: mean, score, shapValues: nonzero };
+  return {
+    number,
+    prediction,
+    ...listShapValues(await sharesOf(cells), { fields, cells, margins }),
+  };
 }
 
 /** For each point of a curve, the share of rows whose value is nearest to it. */
@@ -157,12 +157,7 @@ async function prepareExplainer(target: ExplainTarget, { data, row: number, labe
   if (label !== undefined && trained.facts.classes.length === 0)
     throw new SystemError('ERR_CONFIG', msg`--class is for classifiers: remove it`);
   const context = { ...target, classIndex };
-  const { features } = trained.facts;
-  const maxRows = Math.min(
-    limits.explainedRowsMax,
-    Math.floor(limits.explainedCellsMax / features),
-  );
-  const sample = data && sampleDenseRows(session, data, maxRows);
+  const sample = data && sampleDenseRows(session, data, countSampleRows(trained.facts.features));
   const builtIn = await model.explain?.(session, trained, { one: classIndex, data });
   if (builtIn === undefined) checkExplainable(target, data);
   return {

@@ -1,6 +1,5 @@
 // Columns of a file, called fields, for explanations. A field may be several columns of the data, one per category.
-import { formatDay } from '../../base/format-day.ts';
-import { monthNames } from '../../data/table/derived-features.ts';
+import { formatDay, monthNames } from '../../base/format-day.ts';
 import type { FeatureColumn } from '../../engine/dataset/schema.ts';
 import type { SampleFacts } from '../core/model/facts.ts';
 

@@ -1,6 +1,5 @@
 // Explains any model from its predictions alone. A column's importance is how much shuffling it changes the
-// predictions. A row's Shapley values are estimated from random orders of its columns (Štrumbelj and Kononenko 2014).
-import { createPrng } from '../../base/prng.ts';
+// predictions. A row's Shapley values are estimated: see shapley-paths.ts.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
@@ -10,6 +9,7 @@ import { computeMean, predictScores, type ExplainContext } from './curves.ts';
 import type { Explainer, Contributions, RankedField } from './explanation.ts';
 import { listFields, type Field } from './fields.ts';
 import { allocateDenseRows, viewDenseRow, sampleDenseRows, withShuffledColumns } from './sample.ts';
+import { averagePaths, drawPaths, walkPaths } from './shapley-paths.ts';
 
 /** Number of rows whose predictions are compared. */
 const rowsCompared = 300;
@@ -23,45 +23,22 @@ const [groupsTested, groupsKept] = [1024, 256];
 export const notExplainableMessage = ({ model }: Pick<TrainedModel, 'model'>) =>
   `explain supports classifiers, regressors, decompositions, kmeans and gaussian-mixture, got ${model}`;
 
-/** Estimates Shapley values: turns random sample rows into the explained row, one field at a time. */
 async function estimateShapleyValues(
   context: ExplainContext,
   { sample, fields }: { readonly sample: Samples; readonly fields: readonly Field[] },
   row: Float32Array,
 ): Promise<Contributions> {
   const { host } = context.session;
-  const prng = createPrng(1, 7);
-  const steps = fields.length + 1;
-  const draws = 2 * Math.max(1, Math.min(100, Math.floor(limits.explainedRowsMax / steps)));
+  const paths = drawPaths(fields, sample.rows);
   const mark = host.arena.mark();
-  const paths = allocateDenseRows(host, sample, draws * steps);
-  const orders: (readonly number[])[] = [];
-  let from = 0;
-  for (let draw = 0; draw < draws; draw++) {
-    // Antithetic sampling: every second draw reverses the order of the previous one.
-    const last = draw % 2 === 1 ? orders.at(-1) : undefined;
-    if (last === undefined) from = prng.below(sample.rows);
-    const keys = fields.map(() => prng.uniform());
-    const order = last?.toReversed() ?? [...fields.keys()].sort((a, b) => keys[a]! - keys[b]!);
-    orders.push(order);
-    const pathRow = (step: number) => viewDenseRow(host.arena, paths, draw * steps + step);
-    pathRow(0).set(viewDenseRow(host.arena, sample, from));
-    order.forEach((field, i) => {
-      const next = pathRow(i + 1);
-      next.set(pathRow(i));
-      for (const column of fields[field]!.columns) next[column] = row[column]!;
-    });
-  }
-  const { values: scores } = await predictScores(context, paths);
+  const steps = allocateDenseRows(host, sample, paths.length * (fields.length + 1));
+  const getSampleRow = (index: number) => viewDenseRow(host.arena, sample, index);
+  let step = 0;
+  for (const cells of walkPaths(paths, fields, { row, getSampleRow }))
+    viewDenseRow(host.arena, steps, step++).set(cells);
+  const { values: scores } = await predictScores(context, steps);
   host.arena.release(mark);
-  const adds = fields.map(() => 0);
-  let mean = 0;
-  orders.forEach((order, draw) => {
-    const at = draw * steps;
-    mean += scores[at]! / draws;
-    order.forEach((field, i) => (adds[field]! += (scores[at + i + 1]! - scores[at + i]!) / draws));
-  });
-  return { mean, adds };
+  return averagePaths(paths, scores);
 }
 
 const names = { share: 'probability of', distance: 'score of' } as const;

@@ -10,10 +10,10 @@ import { hasMissingEntries, scatterEntries } from '../../engine/dataset/rows/abs
 import { takeOffsets } from '../../engine/dataset/rows/row-values.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
 import { listIndices, upTo } from '../../base/lists.ts';
-import { splitRange } from '../../base/ranges.ts';
 import { countWeights } from '../core/prepare/sample-weights.ts';
 import { resampleRows } from '../resample.ts';
 import type { Field } from './fields.ts';
+import { spreadRows } from './shapley-paths.ts';
 
 /** Length of the longest prefix of at most `maxRows` rows that ends at a group boundary, but at least one group. */
 function findGroupBoundary(groups: Int32Array, maxRows: number): number {
@@ -97,12 +97,7 @@ function chooseRows(arena: Arena, data: Samples, maxRows: number): ArrayLike<num
   const count = Math.max(1, Math.min(rows, maxRows));
   // Grouped data takes the first rows instead, which keeps groups of adjacent rows complete.
   if (groups !== undefined) return upTo(findGroupBoundary(groups, count));
-  // Fixed steps through a periodic file would meet only some of its rows.
-  const { below } = createPrng(rows);
-  return upTo(count).map((part) => {
-    const { first, last } = splitRange(rows, count, part);
-    return first + below(last - first);
-  });
+  return spreadRows(rows, count);
 }
 
 /** Copies a sample of at most `maxRows` rows, which has no weights. */

@@ -133,6 +133,15 @@ export function describeBaseline(report: Report): string {
   return `always predict ${formatTrueValue(report.baseline.value, report)}`;
 }
 
+/** Which rows a training was scored on, for `formatHeadline`. */
+export const describeTestRows = ({
+  source,
+  folds = 1,
+}: {
+  readonly source?: string;
+  readonly folds?: number | undefined;
+}): string => (source === 'files' || folds === 1 ? 'of the test set' : 'in cross-validation');
+
 /** The two lines that head a page: the model's score, and the baseline's. `which` follows the row count: "of a.csv". */
 export function formatHeadline(
   report: Report,

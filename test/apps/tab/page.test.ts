@@ -179,6 +179,25 @@ for (const [name, table] of Object.entries(tables)) {
   });
 }
 
+/** Forty rows whose label is `offset` + 3 a − b. */
+function createLines(delimiter: string, offset = 0): string {
+  const { below } = createTestPrng(3);
+  const cells = Array.from({ length: 40 }, () => [below(900) / 10, below(900) / 10] as const);
+  return cells
+    .map(([a, b]) => `${[a, b, (offset + 3 * a - b).toFixed(1)].join(delimiter)}\n`)
+    .join('');
+}
+
+test('table page: the worker returns the rows as the training has read them', async () => {
+  const { last } = await learn('a.txt', `Our data\n\nv v y\n${createLines('  ')}7 8 NA\n`);
+  assert.ok(last.kind === 'done', JSON.stringify(last));
+  const { table, found } = last.outcome;
+  const rows = `${createLines(',')}7,8,NA`.split('\n').map((line) => line.split(','));
+  assert.equal(JSON.stringify(table), JSON.stringify({ names: ['v', 'v.1', 'y'], rows }));
+  // On a slow machine, the time budget leaves only one fold.
+  assert.match(found, /on (\d\d rows in cross-validation|8 rows of the test set)$/);
+});
+
 test('table page: a zip file has the files of the model', async () => {
   const files = { 'ä/model.json': '{}', 'ä/weights.safetensors': Uint8Array.of(1, 2, 3) };
   const archive = readZipArchive(runToCompletion(createZip(files)));
@@ -239,14 +258,8 @@ if (browser !== undefined) {
     ));
 
   test('table page: handles an invalid table, a change of target, and a switch to regression', () =>
-    withBrowser(browser, async ({ open, evaluate, until, barriers, complaints }) => {
+    withBrowser(browser, async ({ open, paste, evaluate, until, barriers, complaints }) => {
       await open(pathToFileURL(path).href, { width: 1200, height: 800, dark: true });
-      const paste = (text: string) =>
-        evaluate(`(() => {
-          const clipboardData = new DataTransfer();
-          clipboardData.setData('text', ${JSON.stringify(text)});
-          document.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
-        })()`);
       const text = () => evaluate<string>('document.body.innerText');
       await paste('a,b\n1,"x\n');
       await until("document.querySelector('#said.wrong')");
@@ -261,10 +274,100 @@ if (browser !== undefined) {
       })()`);
       await until(done);
       assert.match(await text(), /Accuracy [\d.]+%/);
-      await evaluate("document.querySelector('.choice button').click()");
+      await evaluate("document.querySelector('.selected button').click()");
       await until(done);
       assert.match(await text(), /MAE [\d.e-]+ ±\s[\d.e-]+ on /);
       assert.equal([await barriers(), complaints], [[], []]);
+    }));
+
+  const predicted = `${done} && /^\\w+ .*\\(/.test(document.querySelector('.why')?.textContent)`;
+  const size = { width: 1200, height: 800 };
+  function write(name: string, text: string): string {
+    writeFileSync(join(folder, name), text);
+    return join(folder, name);
+  }
+
+  test('table page: a browser predicts every table that it trains on, with all digits', () =>
+    withBrowser(browser, async (tab) => {
+      await tab.open(pathToFileURL(path).href, size);
+      const texts = [
+        `v,v,y\n${createLines(',')}`,
+        `x,,y\n${createLines(',')}`,
+        `a b y\n${createLines(' ')}`,
+        createLines(','),
+        `a,b,y\n${createLines(',', 5e7)}`,
+      ];
+      for (const [i, text] of texts.entries()) {
+        const file = write(`${i}.csv`, text);
+        for (const input of ['#file', '#rows']) {
+          await tab.choose(input, file);
+          const sign = input === '#file' ? `${i}.csv: 40 rows` : `Predictions for ${i}.csv`;
+          await tab.until(`document.body.innerText.includes('${sign}') && ${predicted}`);
+          const [said, actual] = [
+            await tab.read('td.said'),
+            await tab.read('td.why ~ :last-child'),
+          ];
+          assert.is(said.length, 10);
+          assert.ok(
+            said.every((x, row) => Math.abs(+x - +actual[row]!) < 3),
+            `${said.join()} ${actual.join()}`,
+          );
+        }
+        assert.not.match((await tab.read('main')).join(), /--[a-z]|40 rows of the test set/);
+      }
+      assert.equal(tab.complaints, []);
+    }));
+
+  test('table page: a browser shows only the model that was asked for', () =>
+    withBrowser(browser, async (tab) => {
+      await tab.open(pathToFileURL(path).href, size);
+      await tab.choose('#file', write('a.csv', 'a,b\n1,"x\n'));
+      await tab.until("document.querySelector('#said.wrong')");
+      await tab.choose('#file', write('a.csv', few));
+      await tab.until(`document.body.innerText.includes('a.csv: 160 rows') && ${done}`);
+      // The target changes while the rows are being predicted, and two features before any worker answers.
+      await tab.evaluate(`new Promise((resolve) => {
+        const observer = new MutationObserver(() => {
+          if (!document.querySelector('.quality')) return;
+          observer.disconnect();
+          Object.assign(label, { value: '2' }).dispatchEvent(new Event('change'));
+          resolve();
+        });
+        observer.observe(result, { childList: true });
+        for (const id of ['feature-1', 'feature-3']) document.getElementById(id).click();
+      })`);
+      await tab.until(predicted);
+      assert.equal(await tab.read('.fields label'), ['last_login_days', 'churned']);
+      assert.match((await tab.read('#result thead')).join(), 'months (predicted)');
+      const unticked =
+        "[...document.querySelectorAll('[type=checkbox]:not(:checked)')].map(({ id }) => id)";
+      assert.equal(await tab.evaluate(unticked), ['feature-1', 'feature-3']);
+      assert.equal(tab.complaints, []);
+    }));
+
+  test('table page: a browser predicts typed and pasted rows, and trains again only if asked', () =>
+    withBrowser(browser, async (tab) => {
+      await tab.open(pathToFileURL(path).href, size);
+      await tab.paste(`a,b,y\n${createLines(',')}`);
+      await tab.until(predicted);
+      await tab.fill('a', '10');
+      await tab.fill('b', '5');
+      await tab.press('Enter');
+      const [answer = ''] = await tab.read('.answer');
+      assert.ok(Math.abs(Number(answer.slice('y: '.length)) - 25) < 3, answer);
+      await tab.paste('b\ta\n5\t10\n');
+      await tab.until("document.querySelector('.summary').textContent.startsWith('1 row,')");
+      assert.equal([`y: ${(await tab.read('td.said')).join()}`], await tab.read('.answer'));
+      await tab.paste(`c,d,z\n${createLines(',')}`);
+      await tab.until("document.querySelector('.summary.wrong')");
+      assert.match(
+        (await tab.read('#result')).join(),
+        /importance for y.*lacks the columns "a", "b"/s,
+      );
+      assert.equal(await tab.barriers(), []);
+      await tab.click('Train a new model on this table');
+      await tab.until("document.body.innerText.includes('Feature importance for z')");
+      assert.equal(tab.complaints, []);
     }));
 }
 

@@ -1,5 +1,6 @@
 // The order of the rows on a prediction page, without a browser.
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { runInNewContext } from 'node:vm';
 import { build } from 'esbuild';
 import { test } from 'uvu';
@@ -22,7 +23,7 @@ async function renderRowNumbers(positiveClass: number): Promise<unknown[]> {
     const append = (text: unknown) =>
       tag === 'th' && Number(text) > 0 && rendered.push(Number(text));
     return new Proxy<Record<string | symbol, unknown>>(
-      { append, rows: [], firstElementChild: undefined },
+      { append, isConnected: true, rows: [], firstElementChild: undefined },
       { get: (known, key) => (key in known ? known[key] : ignore) },
     );
   };
@@ -32,11 +33,12 @@ async function renderRowNumbers(positiveClass: number): Promise<unknown[]> {
     predictProba: ({ p }: { p: string }) => [1 - Number(p), Number(p)],
   };
   const schema = { features: [], leftOut: [], decimal: '.' };
-  const view = { model, positiveClass, schema, label: 'y', columns: ['p'], pageSize: 9 };
+  const view = { model, positiveClass, facts: { schema }, label: 'y', columns: ['p'], pageSize: 9 };
   const table = { names: ['p'], rows: [['0.3'], ['0.05'], ['0.4'], ['0.2']] };
-  const args = [view, table, createElement('div'), ignore];
+  const args = [view, table];
   const globals = { document: { createElement }, performance, setTimeout, args };
-  await runInNewContext(`${outputFiles[0]!.text}; page.showPredictions(...args)`, globals);
+  runInNewContext(`${outputFiles[0]!.text}; page.renderPredictions(...args)`, globals);
+  for (let turn = 0; turn < 100 && rendered.length === 0; turn++) await sleep();
   return rendered;
 }
 

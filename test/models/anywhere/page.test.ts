@@ -1,5 +1,5 @@
 // The standalone prediction page (`perpetuum predict MODELDIR --page FILE`): input formats,
-// explanations, and browser tests.
+// predictions, and browser tests.
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,19 +8,20 @@ import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { isInvalidText } from '../../../src/base/text-decoder.ts';
-import { openAny } from '../../../src/models/anywhere/all-models.ts';
+import { openPageModel } from '../../../src/models/anywhere/page/model.ts';
+import { findTable } from '../../../src/models/anywhere/page/table.ts';
 import {
   predictionHeaders,
   formatPredictionsCsv,
   findLateDates,
   predictRow,
-  findTopEffects,
   toRowObject,
-  findTable,
   findUnknownCategories,
 } from '../../../src/models/anywhere/page/predictions.ts';
-import { parseDelimited, readLines } from '../../../src/models/anywhere/page/read-table.ts';
+import { readLines } from '../../../src/models/anywhere/page/read-table.ts';
 import type { Schema } from '../../../src/engine/dataset/schema.ts';
+import type { Explanation } from '../../../src/models/explain/explanation.ts';
+import { formatContribution } from '../../../src/models/explain/format.ts';
 import { createWorkbook } from '../../helpers/archives.ts';
 import { findBrowser, withBrowser } from '../../helpers/browser.ts';
 import { packageFolder, perpetuum } from '../../helpers/command.ts';
@@ -39,16 +40,46 @@ test.after(() => {
   rmSync(folder, { recursive: true });
 });
 
-test('page: parses cells with quotes, delimiters and line breaks', () => {
-  assert.equal(parseDelimited('a,"b ""c"", d"\r\n"1\n2",\r\n\n3,4', ','), [
-    ['a', 'b "c", d'],
-    ['1\n2', ''],
-    ['3', '4'],
-  ]);
-  assert.equal(parseDelimited('a;"no end', ';'), [['a', 'no end']]);
-});
+/** The schema of a table of these columns; the last is the label. */
+function createSchema(headings: readonly string[], named = true): Schema {
+  const all = headings.map((heading, at) => {
+    const name = heading && headings.indexOf(heading) < at ? `${heading}.1` : heading;
+    return { kind: 'number', name, heading, at, to: at } as const;
+  });
+  const [features, label] = [all.slice(0, -1), all[all.length - 1]!];
+  return { named, fields: all.length, features, label, leftOut: [], decimal: '.', dayFirst: false };
+}
 
 const columns = ['plan', 'months'];
+const plans = createSchema([...columns, 'churned']);
+const readTable = async (text: string, schema: Schema) =>
+  findTable(await readLines({ name: 'table', bytes: toBytes(text) }, schema), schema);
+
+test('page: parses cells with quotes, delimiters and line breaks', async () => {
+  const { rows } = await readTable('plan,months\r\na,"b ""c"", d"\r\n"1\n2",\r\n\n3,4', plans);
+  assert.equal(rows, [
+    ['a', 'b "c", d'],
+    ['1 2', ''],
+    ['3', '4'],
+  ]);
+  assert.match(await readTable('plan;months\na;"no end', plans).catch(String), 'is not closed');
+});
+
+test('page: columns get the names that they had in training', async () => {
+  const cases = [
+    ['v,v,y', 'v,v\n1,2\n', 'v,v.1'],
+    ['v,v,y', 'v,v.1,y\n1,2,3\n', 'v,v.1,y'],
+    ['x,,,y', 'y,x,,\n1,2,3,4\n', 'y,x,column 1,column 2'],
+    ['a,b,y', 'a  b\n1  2\n3 4\n', 'a,b'],
+    ['a,b,y', '"a" "b"\n"1" 5.5 6\n"2" 7.5 8\n', ',a,b'],
+    [',,', '1,2\n3,4\n', 'column 0,column 1'],
+  ] as const;
+  for (const [header, text, names] of cases) {
+    const table = await readTable(text, createSchema(header.split(','), header !== ',,'));
+    assert.equal([table.names.join(), table.rows[0]!.length], [names, table.names.length], text);
+  }
+});
+
 const toBytes = (text: string, encoding: BufferEncoding = 'utf8') =>
   new Uint8Array(Buffer.from(text, encoding));
 const cell = (text: string) => `<c t="inlineStr"><is><t>${text}</t></is></c>`;
@@ -74,28 +105,28 @@ const files: Readonly<Record<string, Uint8Array>> = {
 };
 for (const [name, bytes] of Object.entries(files)) {
   test(`page: reads a table (${name})`, async () => {
-    const table = findTable(await readLines({ name: 'table', bytes }, new Set(columns)), columns);
+    const table = findTable(await readLines({ name: 'table', bytes }, plans), plans);
     assert.equal(table, { names: columns, rows: [['frée', '2']] });
   });
 }
 
 test('page: a code page is read only when it is chosen', async () => {
   const file = { name: 'table', bytes: gzipSync(toBytes('plan,months\r\nfrée,2\r\n', 'latin1')) };
-  const error: unknown = await readLines(file, new Set(columns)).catch((thrown) => thrown);
+  const error: unknown = await readLines(file, plans).catch((thrown) => thrown);
   assert.ok(isInvalidText(error));
   assert.match(String(error), 'table:2: this line is not valid UTF-8');
-  const lines = await readLines({ ...file, encoding: 'windows-1251' }, new Set(columns));
+  const lines = await readLines({ ...file, encoding: 'windows-1251' }, plans);
   assert.equal(lines[1], ['frйe', '2']);
 });
 
 test('page: skips a totals row at the end of a table', () => {
   const rows = Array.from({ length: 5 }, (_, i) => ['free', `${i + 1}`]);
   const lines = [columns, ...rows, ['Summe', '15']];
-  assert.equal(findTable(lines, columns).rows, rows);
+  assert.equal(findTable(lines, plans).rows, rows);
 });
 
 test('page: a table that lacks a column is refused', () => {
-  const wrong = () => findTable([['plan', 'age']], columns);
+  const wrong = () => findTable([['plan', 'age']], plans);
   assert.throws(wrong, /lacks the column "months"\. It has "plan", "age"/);
 });
 
@@ -120,21 +151,17 @@ test('page: reports dates beyond the training range', () => {
   assert.equal(late('01.10.2025'), [{ column: 'last order', last: '2025-09-30' }]);
 });
 
-test('page: produces predictions, explanations and a spreadsheet download', () => {
-  const card = JSON.parse(readFileSync('churn/model.json', 'utf8')) as object;
-  const model = openAny(card, readFileSync('churn/weights.safetensors'));
+test('page: produces predictions and a spreadsheet download', () => {
+  const card = JSON.parse(readFileSync('churn/model.json', 'utf8')) as never;
+  const asked = openPageModel(card, readFileSync('churn/weights.safetensors'));
+  const { model } = asked;
   const table = {
     names: ['=id', 'plan', 'months', 'tickets', 'last_login_days'],
     rows: [['=1+1', 'free', '2', '3', '40']],
   };
   const row = toRowObject(table, table.rows[0]!);
-  const asked = { model, positiveClass: 1 };
   const said = predictRow(asked, row);
   assert.is(said.text, 'yes');
-  const [first] = findTopEffects(asked, row, table.names);
-  assert.is(first?.column, 'last_login_days');
-  const without = model.predictProba({ ...row, last_login_days: null })[1]!;
-  assert.ok(Math.abs(first!.effect - (said.probability! - without)) < 1e-9);
   const headers = predictionHeaders(table, asked, 'churned');
   const how = { headers, order: [0], decimal: ['.', '.'] } as const;
   const [head, line] = formatPredictionsCsv(table, [said], how).split('\r\n');
@@ -152,7 +179,7 @@ test('page: produces predictions, explanations and a spreadsheet download', () =
   assert.is(predictRow(asked, loyal).text, 'no');
   assert.is(predictRow(asked, loyal).probability, model.predictProba(loyal)[1]);
   assert.is(
-    predictRow({ model, positiveClass: -1 }, loyal).probability,
+    predictRow({ ...asked, positiveClass: -1 }, loyal).probability,
     model.predictProba(loyal)[0],
   );
   const known = { ...table, names: [...table.names, 'churned'] };
@@ -164,11 +191,8 @@ test('page: produces predictions, explanations and a spreadsheet download', () =
 
 test('page: saves interval bounds next to the prediction', async () => {
   await answerTo('$ perpetuum train lasso customers.csv --label months --interval 90 --out stay');
-  const card = JSON.parse(readFileSync('stay/model.json', 'utf8')) as object;
-  const asked = {
-    model: openAny(card, readFileSync('stay/weights.safetensors')),
-    positiveClass: -1,
-  };
+  const card = JSON.parse(readFileSync('stay/model.json', 'utf8')) as never;
+  const asked = openPageModel(card, readFileSync('stay/weights.safetensors'));
   const table = {
     names: ['plan', 'tickets', 'last_login_days', 'churned'],
     rows: [['free', '3', '40', 'yes']],
@@ -224,21 +248,14 @@ const browser = all ? findBrowser() : undefined;
 if (browser !== undefined) {
   test('page: a browser predicts pasted cells without network requests', async () => {
     await answerTo('$ perpetuum predict churn --page churn.html');
-    writeFileSync('rows.txt', '');
     await withBrowser(
       browser,
-      async ({ open: show, evaluate, until, barriers, requests, complaints }) => {
+      async ({ open: show, paste, evaluate, until, barriers, requests, complaints }) => {
         await show(pathToFileURL(join(folder, 'churn.html')).href, { width: 390, height: 800 });
-        const rows =
-          'plan\\tmonths\\ttickets\\tlast_login_days\\nfree\\t2\\t3\\t40\\npro\\t50\\t0\\t1';
-        await evaluate(`(() => {
-        const clipboardData = new DataTransfer();
-        clipboardData.setData('text', '${rows}');
-        document.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
-      })()`);
+        await paste('plan\tmonths\ttickets\tlast_login_days\nfree\t2\t3\t40\npro\t50\t0\t1');
         await until("document.querySelectorAll('tbody tr').length === 2");
         assert.match(
-          await evaluate<string>("document.getElementById('said').textContent"),
+          await evaluate<string>("document.querySelector('.summary').textContent"),
           /^2 rows: 1 /,
         );
         const plans = () =>
@@ -260,6 +277,35 @@ if (browser !== undefined) {
         assert.equal([complaints, requests.length], [[], 1]);
       },
     );
+  });
+
+  test('page: a browser predicts a typed row, with the reasons of explain', async () => {
+    const diamonds = readFileSync(join(packageFolder, 'examples/data/diamonds.csv'), 'utf8');
+    writeFileSync('diamonds.csv', `${diamonds.split('\n', 600).join('\n')}\n`);
+    await answerTo('$ perpetuum train boosting diamonds.csv --max-iter 30 --out price');
+    await answerTo('$ perpetuum predict price --page price.html');
+    const explained = await answerTo('$ perpetuum explain price diamonds.csv --row 1 --json');
+    const { row } = JSON.parse(explained.split('\n').at(-1) ?? '') as Explanation;
+    await withBrowser(browser, async (tab) => {
+      await tab.open(pathToFileURL(join(folder, 'price.html')).href, { width: 390, height: 800 });
+      const [names = [], cells = []] = diamonds.split('\n', 2).map((line) => line.split(','));
+      for (const [i, name] of names.slice(0, -1).entries()) await tab.fill(name, cells[i]!);
+      await tab.click('Predict');
+      await tab.until("document.querySelectorAll('.reasons li').length > 1");
+      const [, reason = ''] = await tab.read('.reasons li');
+      const { value } = row!.shapValues[0]!;
+      assert.ok(value < 0, 'a small diamond is cheap');
+      assert.is(reason, `carat 0.41 (${formatContribution('number', value)})`);
+      const [answer = ''] = await tab.read('.answer');
+      await tab.choose('#file', join(folder, 'diamonds.csv'));
+      await tab.until("document.querySelector('.why')?.textContent.startsWith('carat')");
+      assert.is(answer, `price: ${(await tab.read('td.said'))[0]}`);
+      await tab.fill('carat', 'big');
+      assert.equal(await tab.read('.one-row .wrong'), [
+        'carat must be a number, or empty, got "big"',
+      ]);
+      assert.equal([await tab.barriers(), tab.complaints], [[], []]);
+    });
   });
 }
 

@@ -119,7 +119,7 @@ function findRareClassWarning(
   const { label, support, truePositives, auc } = rarer!;
   const name = `"${printable(label)}"`;
   if (support < rareRowsMin && support < report.rows / 10) {
-    const few = `The test set has only ${formatRowCount(support)} of class ${name}`;
+    const few = `${folds > 1 ? 'The data' : 'The test set'} has only ${formatRowCount(support)} of class ${name}`;
     const text = `${few}, too few to estimate recall.`;
     return folds > 1 ? { text } : { text, remedy: 'Use --cross-validate 5 to test on every row.' };
   }

@@ -10,8 +10,8 @@ const body = `<header><h1>${title}</h1>
 <p class="about">Train a classification or regression model on any column, such as churn or price. Training runs in
 your browser: it works offline, and your data never leaves this computer.</p></header>
 <main>
-<div class="drop"><input type="file" id="file" accept=".csv,.tsv,.txt,.xlsx,.json,.jsonl,.ndjson,.gz" aria-label="A table: CSV, TSV, Excel or JSON">
-<p>CSV, TSV, Excel or JSON, up to 50,000 rows. You can also drop the file here, or paste cells from a spreadsheet.</p>
+<div class="drop"><p id="choose"></p>
+<p>CSV, TSV, Excel or JSON, up to 50,000 rows. <span id="hint"></span></p>
 <p><button type="button" id="sample" class="more">Try a sample: 2,000 customers</button></p></div>
 <p id="said" role="status"></p>
 <div id="encodings"></div>

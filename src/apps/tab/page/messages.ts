@@ -1,6 +1,7 @@
 // Data that the page gets from the build, and messages between the page and its worker.
 import type { Inspection } from '../../../data/inspect.ts';
 import type { TableFile } from '../../../models/anywhere/page/read-table.ts';
+import type { Table } from '../../../models/anywhere/page/table.ts';
 import type { ModelFiles } from '../../../models/store/weights.ts';
 
 export type PageData = {
@@ -40,6 +41,8 @@ export type Outcome = {
   /** HTML of the feature importance chart and the partial dependence plots. */
   readonly cardsHtml: string;
   readonly files: ModelFiles;
+  /** The cells of the table, as the training has read them. */
+  readonly table: Table;
   /** A standalone page that predicts; absent if the table has no column names. */
   readonly page?: {
     readonly text: string;

@@ -24,6 +24,7 @@ import { trainJob } from '../../../jobs/train/train.ts';
 import type { Report } from '../../../models/metrics/report.ts';
 import {
   describePrecisionRecall,
+  describeTestRows,
   formatHeadline,
   withNoBreakSpaces,
 } from '../../../models/metrics/format.ts';
@@ -38,6 +39,9 @@ import { findModel } from '../../../models/registry.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
 import type { WorkerMessage, Outcome, Task } from './messages.ts';
 import { encodeTable } from './text.ts';
+import { formatForPage } from './wording.ts';
+import { createCellCopier } from '../../../data/copy/all-cells.ts';
+import { nameColumn } from '../../../models/anywhere/page/columns.ts';
 import { withExitStack } from '../../../base/exit-stack.ts';
 
 declare const PERPETUUM_VERSION: string;
@@ -48,14 +52,21 @@ const columnsShown = 12;
 
 type PostMessage = (message: WorkerMessage) => void;
 
-/** How the table is read. */
+/** How the table is read, and its cells. @throws ERR_LIMIT for too many rows */
 async function inspect(host: JobHost, { data, input }: TrainJob, hooks: JobHooks) {
   const mark = host.arena.mark();
   const quiet = { ...hooks, onEvent: () => undefined };
-  const done = await inspectJob({ command: 'inspect', data, threads: 1, input }, quiet);
-  host.arena.release(mark);
+  const { observer, readRows } = createCellCopier(host.module);
+  const done = await inspectJob({ command: 'inspect', data, threads: 1, input }, quiet, observer);
   assert(done.command === 'inspect' && done.files[0] !== undefined, 'a file has an inspection');
-  return done.files[0];
+  const [inspection] = done.files;
+  checkRowLimit(inspection.rows);
+  const names = (inspection.columns ?? []).map(({ name, index }) =>
+    nameColumn({ name, at: index }),
+  );
+  const table = { names, rows: readRows() };
+  host.arena.release(mark);
+  return { inspection, table };
 }
 
 /** The job reads the table from memory. */
@@ -124,12 +135,12 @@ function computeBars(report: Report | undefined): Outcome['bars'] {
 const formatWarning = ({ text, suspectsLeakage }: ScoreWarning) =>
   suspectsLeakage ? `${text} Then clear its box under “Features”.` : text;
 
-function describe(done: ModelArtifacts & TrainDone): Outcome {
+function describe(done: ModelArtifacts & TrainDone): Omit<Outcome, 'table'> {
   const { test, files, explanation, mayBeNumbers, selected } = done;
   const { report } = test ?? {};
   const { card } = parseCard('model.json', files['model.json']);
   const [modelScore, guess] =
-    report === undefined ? ['', ''] : formatHeadline(report, 'of the test set');
+    report === undefined ? ['', ''] : formatHeadline(report, describeTestRows(test!));
   return {
     selected,
     found: withNoBreakSpaces(modelScore),
@@ -152,9 +163,6 @@ function describe(done: ModelArtifacts & TrainDone): Outcome {
   };
 }
 
-/** Strips advice about command-line options from a message: the page has none. */
-const stripOptionAdvice = (text: string) => text.replace(/[;:] [^;:]*--[a-z][^]*$/, '');
-
 /**
  * Trains on a table. `post` receives the table's inspection, and then each step.
  * @throws errors of reading and of training
@@ -169,14 +177,12 @@ export async function trainOnTable(task: Task, post: PostMessage): Promise<Outco
       signal,
       makeHost: () => host,
       onEvent(event) {
-        if (event.kind === 'warning')
-          post({ kind: 'warning', text: stripOptionAdvice(formatMessage(event.text)) });
+        if (event.kind === 'warning') post({ kind: 'warning', text: formatForPage(event.text) });
         if (event.kind === 'facts') post({ kind: 'step', text: formatMessage(event.text) });
       },
     };
-    const inspection = await inspect(host, job, hooks);
+    const { inspection, table } = await inspect(host, job, hooks);
     post({ kind: 'table', table: inspection });
-    checkRowLimit(inspection.rows);
-    return describe(await train(host, job, hooks));
+    return { ...describe(await train(host, job, hooks)), table };
   });
 }

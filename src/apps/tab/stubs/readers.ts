@@ -19,4 +19,5 @@ export const matchSignature = (): undefined => undefined;
 
 /** A program's rows are never tidied. */
 export const selectTidyRules = (): undefined => undefined;
+export const selectHeadRules = selectTidyRules;
 export const { clearLines } = stubModule<typeof import('../../../data/tidy/clear-lines.ts')>();

@@ -1,64 +1,32 @@
-// Script of a model's page: takes a table, and shows and saves predictions. The model is embedded; there is no server.
-import { byId } from '../../../base/page/dom.ts';
-import { isInvalidText } from '../../../base/text-decoder.ts';
-import { readPositiveClass } from '../../metrics/positive-class.ts';
-import type { Schema } from '../../../engine/dataset/schema.ts';
-import { openAny } from '../all-models.ts';
-import { offerEncodings, onTable, resetEncodings } from './files.ts';
-import { findTable } from './predictions.ts';
-import { readLines, type TableFile } from './read-table.ts';
-import { showPredictions } from './view.ts';
-import { countOffsetDigits } from '../../core/prepare/label-offset.ts';
-import type { SharedFacts } from '../../core/model/facts.ts';
+// Script of a model's page: takes a table or a typed row, and shows predictions. The model is embedded; there is no server.
+import { byId, h } from '../../../base/page/dom.ts';
+import { createFileButton, onDropOrPaste } from './files.ts';
+import { openPageModel } from './model.ts';
+import type { TableFile } from './read-table.ts';
+import { createRowForm } from './row-form.ts';
+import { renderFilePredictions } from './view.ts';
 
 /** Data that the command has written into the page. */
-export type PageData = {
-  readonly card: {
-    readonly model: string;
-    readonly facts: SharedFacts & { readonly schema: Schema };
-  };
+type PageData = {
+  readonly card: Parameters<typeof openPageModel>[0];
   /** weights.safetensors in base64. */
   readonly weights: string;
-  readonly label: string;
-  readonly columns: readonly string[];
 };
 
-const { card, weights, label, columns } = JSON.parse(byId('data').textContent) as PageData;
-const model = openAny(
-  card,
-  Uint8Array.from(atob(weights), (character) => character.charCodeAt(0)),
-);
-const { facts } = card;
-const positiveClass = readPositiveClass(facts);
-const offsetDigits = countOffsetDigits(facts);
-const view = {
-  model,
-  positiveClass,
-  offsetDigits,
-  schema: facts.schema,
-  label,
-  columns,
-  pageSize: 100,
-};
-const names = new Set(columns);
+const { card, weights } = JSON.parse(byId('data').textContent) as PageData;
+const bytes = Uint8Array.from(atob(weights), (character) => character.charCodeAt(0));
+const view = { ...openPageModel(card, bytes), pageSize: 100 };
+const form = createRowForm(view);
 
-async function handleTable(file: TableFile): Promise<void> {
-  const [status, result] = [byId('said'), byId('result')];
-  const setStatus = (text: string) => (status.textContent = text);
-  status.className = '';
-  result.replaceChildren();
-  resetEncodings(file);
-  try {
-    const table = findTable(await readLines(file, names), columns);
-    setStatus(await showPredictions(view, table, result, setStatus));
-  } catch (error) {
-    status.className = 'wrong';
-    const { message } = error as Error;
-    if (!isInvalidText(error)) return void setStatus(message);
-    // The second line has advice for the command line.
-    setStatus(message.split('\n')[0]!);
-    offerEncodings(file, (table) => void handleTable(table));
-  }
+function onFile(file: TableFile): void {
+  const predictions = renderFilePredictions(view, file, { onFile, onTable: form.setBackground });
+  const title = h('h2', {}, `Predictions for ${file.name}`);
+  byId('result').replaceChildren(h('section', {}, title, predictions));
+  title.scrollIntoView({ block: 'nearest' });
 }
 
-onTable((table) => void handleTable(table));
+byId('choose').append(
+  createFileButton({ id: 'file', text: 'Choose a table', kind: 'main' }, onFile),
+);
+byId('row').append(form.element);
+onDropOrPaste(onFile);

@@ -1,21 +1,55 @@
-// A page's downloads and table input. A table comes from the `file` input, by drag and drop, or pasted as cells.
-import { byId, h } from '../../../base/page/dom.ts';
+// A page's downloads and table input. A table comes from a file input, by drag and drop, or pasted as cells.
+import { button, h } from '../../../base/page/dom.ts';
 import type { TableFile } from './read-table.ts';
 
-export function onTable(handle: (table: TableFile) => void): void {
-  const handleFile = async (file: File | null | undefined) => {
-    if (file) handle({ name: file.name, bytes: new Uint8Array(await file.arrayBuffer()) });
-  };
-  const input = byId('file') as HTMLInputElement;
-  input.addEventListener('change', () => void handleFile(input.files?.[0]));
+type TableHandler = (table: TableFile) => void;
+
+/** The table that the user has given last. An earlier one may take longer to read, and is then dropped. */
+let latest: Blob | undefined;
+
+async function readLatest(name: string, blob: Blob, handle: TableHandler): Promise<void> {
+  latest = blob;
+  const bytes = new Uint8Array(await blob.arrayBuffer());
+  if (blob === latest) handle({ name, bytes });
+}
+
+/** A button that opens the browser's choice of a file. */
+export function createFileButton(
+  { id, text, kind }: Readonly<Record<'id' | 'text' | 'kind', string>>,
+  handle: TableHandler,
+): HTMLElement {
+  const accept = '.csv,.tsv,.txt,.xlsx,.json,.jsonl,.ndjson,.gz';
+  const input = h('input', { type: 'file', id, accept, hidden: true });
+  input.addEventListener('change', () => {
+    const [file] = input.files!;
+    // Otherwise the same path, with a repaired file, would be no change.
+    input.value = '';
+    if (file) void readLatest(file.name, file, handle);
+  });
+  return h(
+    'span',
+    {},
+    button({ class: kind }, () => input.click(), text),
+    input,
+  );
+}
+
+/** Takes the tables that are dropped or pasted on the page. One line that is pasted into a field stays there. */
+export function onDropOrPaste(handle: TableHandler): void {
   document.addEventListener('dragover', (event) => event.preventDefault());
   document.addEventListener('drop', (event) => {
     event.preventDefault();
-    void handleFile(event.dataTransfer?.files[0]);
+    const file = event.dataTransfer?.files[0];
+    if (file) void readLatest(file.name, file, handle);
   });
   document.addEventListener('paste', (event) => {
-    const text = event.clipboardData?.getData('text') ?? '';
-    if (text.includes('\n')) handle({ name: 'cells', bytes: new TextEncoder().encode(text) });
+    const { clipboardData, target } = event;
+    const text = clipboardData?.getData('text') ?? '';
+    const isField = target instanceof HTMLInputElement && target.type === 'text';
+    // A spreadsheet ends even a single cell with a line break.
+    if (!(isField ? text.trim() : text).includes('\n')) return;
+    event.preventDefault();
+    void readLatest('pasted cells', new Blob([text]), handle);
   });
 }
 
@@ -41,24 +75,21 @@ const encodings = {
   'utf-16be': 'Unicode',
 };
 
-/** Shows a choice of encodings below the status line. It stays until another table comes, so that a choice can be corrected. */
-export function offerEncodings(
+/** A choice of encodings for a file that is not valid text. It stays once it is made, so that it can be corrected. */
+export function renderEncodings(
   { name, bytes, encoding }: TableFile,
-  handle: (table: TableFile) => void,
-): void {
-  if (encoding !== undefined) return;
+  isInvalidText: boolean,
+  handle: TableHandler,
+): readonly HTMLElement[] {
+  if (encoding === undefined && !isInvalidText) return [];
   const options = Object.entries(encodings).map(([value, script]) =>
-    h('option', { value }, `${script} (${value})`),
+    h('option', { value, selected: value === encoding }, `${script} (${value})`),
   );
-  const select = h('select', { id: 'encoding', autocomplete: 'off' }, ...options);
+  const select = h('select', { autocomplete: 'off' }, ...options);
   select.addEventListener('change', () => handle({ name, bytes, encoding: select.value }));
-  const label = h('label', { for: 'encoding' }, 'Choose the encoding of the file');
-  byId('encodings').replaceChildren(h('p', { class: 'choice' }, label, ' ', select));
-}
-
-/** Removes the choice of encodings, unless `table` comes from it. */
-export function resetEncodings({ encoding }: TableFile): void {
-  if (encoding === undefined) byId('encodings').replaceChildren();
+  return [
+    h('p', { class: 'encodings' }, h('label', {}, 'Choose the encoding of the file ', select)),
+  ];
 }
 
 export function download(name: string, type: string, content: BlobPart): void {

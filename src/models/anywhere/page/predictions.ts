@@ -1,78 +1,14 @@
-// Predictions for the rows of a table, and the cells that influenced each prediction most.
-import { dropTotalRows } from '../../../data/tidy/totals.ts';
+// Predictions for the rows of a table, and warnings about their cells.
 import { attempt } from '../../../base/attempt.ts';
 import { formatDay } from '../../../base/format-day.ts';
 import { createCellParser } from '../../../data/cells/parser.ts';
-import {
-  sourceColumnName,
-  uniqueBySourceColumn,
-  type Schema,
-} from '../../../engine/dataset/schema.ts';
+import { sourceColumnName, type Schema } from '../../../engine/dataset/schema.ts';
 import { csvCell } from '../../../base/files/csv.ts';
 import { probabilityHeader } from '../../metrics/positive-class.ts';
 import { createUnknownCategoryTest } from '../cells.ts';
 import type { Prediction, RowModel } from '../row-model.ts';
-import type { Lines } from './read-table.ts';
-
-export const listRequiredColumns = ({ features }: Pick<Schema, 'features'>): readonly string[] =>
-  uniqueBySourceColumn(features)
-    .filter(({ aside }) => aside !== true)
-    .map(sourceColumnName);
-
-export type Table = {
-  readonly names: readonly string[];
-  readonly rows: Lines;
-};
-
-/** Number of leading lines searched for the header, since titles may precede it. */
-const headerSearchLines = 20;
-
-const quoteNames = (names: readonly string[]) => names.map((name) => `"${name}"`).join(', ');
-
-/** A name in lower case, without spaces and punctuation: people write "Last login days" for last_login_days. */
-const normalizeName = (name: string) =>
-  name
-    .normalize('NFC')
-    .toLowerCase()
-    .replace(/[^\p{L}\p{N}]/gu, '');
-
-/** Returns a function that maps a header line to the model's column names. Unknown names are kept. */
-function createHeaderMapper(
-  required: readonly string[],
-): (line: readonly string[]) => readonly string[] {
-  const known = new Set(required);
-  const keys = required.map(normalizeName);
-  const byNormalized = new Map(keys.map((key, i) => [key, required[i]!]));
-  return (line) => {
-    const names = line.map((cell) => cell.normalize('NFC').trim());
-    // If some of the model's columns differ only in punctuation or case, names must match exactly.
-    if (byNormalized.size < required.length) return names;
-    return names.map((name) => {
-      const match = known.has(name) ? name : byNormalized.get(normalizeName(name));
-      return match === undefined || (match !== name && names.includes(match)) ? name : match;
-    });
-  };
-}
-
-/**
- * Finds the table in `lines`. Its header is the line with the most `required` names.
- * @throws Error if the header lacks a required name
- */
-export function findTable(lines: Lines, required: readonly string[]): Table {
-  const known = new Set(required);
-  const headers = lines.slice(0, headerSearchLines).map(createHeaderMapper(required));
-  const counts = headers.map((line) => new Set(line.filter((cell) => known.has(cell))).size);
-  const at = counts.indexOf(Math.max(...counts));
-  const names = headers[at] ?? [];
-  const missing = required.filter((name) => !names.includes(name));
-  if (missing.length > 0) {
-    const columns = missing.length === 1 ? 'the column' : 'the columns';
-    const actual = names.length === 0 ? 'It is empty.' : `It has ${quoteNames(names)}.`;
-    throw new Error(`The table lacks ${columns} ${quoteNames(missing)}. ${actual}`);
-  }
-  const rows = lines.slice(at + 1).filter((cells) => cells.some((cell) => cell.trim() !== ''));
-  return { names, rows: dropTotalRows(rows) };
-}
+import type { PageModel } from './model.ts';
+import type { Table } from './table.ts';
 
 export type UnknownCategory = {
   readonly column: string;
@@ -115,20 +51,7 @@ export function findLateDates(
   });
 }
 
-/** The effect of a cell: how much lower the prediction would be if the cell were missing. */
-export type CellEffect = {
-  readonly column: string;
-  readonly cell: string;
-  readonly effect: number;
-};
-
-export type Predictor = {
-  readonly model: RowModel;
-  /** Index of the positive class, or −1. */
-  readonly positiveClass: number;
-  /** Leading digits that predicted numbers share, which are shown beside the usual ones. */
-  readonly offsetDigits?: number;
-};
+type Predictor = Pick<PageModel, 'model' | 'positiveClass' | 'offsetDigits'>;
 
 export type RowPrediction = {
   readonly text: string;
@@ -140,12 +63,13 @@ export type RowPrediction = {
   readonly isError?: true;
 };
 
-type Row = Readonly<Record<string, string | null>>;
+export type Row = Readonly<Record<string, string | null>>;
 
 export const toRowObject = ({ names }: Table, cells: readonly string[]): Row =>
   Object.fromEntries(names.map((name, i) => [name, cells[i] || null]));
 
-const formatRounded = (x: number, moreDigits = 0) => String(Number(x.toPrecision(6 + moreDigits)));
+export const formatRounded = (x: number, moreDigits = 0) =>
+  String(Number(x.toPrecision(6 + moreDigits)));
 const formatPrediction = (value: Prediction, offsetDigits?: number) =>
   typeof value === 'number'
     ? formatRounded(value, offsetDigits)
@@ -160,7 +84,7 @@ function tryProbabilities(model: RowModel, row: Row): readonly number[] | undefi
 }
 
 /** The class whose probability is shown and explained for a prediction, or −1. */
-const pickShownClass = ({ model, positiveClass }: Predictor, value: Prediction) =>
+export const pickShownClass = ({ model, positiveClass }: Predictor, value: Prediction) =>
   positiveClass < 0 ? model.classes.indexOf(value) : positiveClass;
 
 export function predictRow(predictor: Predictor, row: Row): RowPrediction {
@@ -180,41 +104,12 @@ export function predictRow(predictor: Predictor, row: Row): RowPrediction {
       }),
     };
   } catch (error) {
-    return { text: (error as Error).message, isError: true };
+    // The message is for programs, which have a `row` and write null.
+    const text = (error as Error).message
+      .replace(/^row\./, '')
+      .replace(', or null,', ', or empty,');
+    return { text, isError: true };
   }
-}
-
-const effectsShown = 3;
-/** Cells whose effect is below this share of the largest one are not named. */
-const minEffectFraction = 0.1;
-
-/** The cells with the largest effects on the shown probability, or on the predicted number, the largest first. */
-export function findTopEffects(
-  predictor: Predictor,
-  row: Row,
-  columns: readonly string[],
-): readonly CellEffect[] {
-  const { model } = predictor;
-  const classIndex = pickShownClass(predictor, model.predict(row));
-  const scoreRow = (input: Row): number => {
-    const value =
-      classIndex < 0 ? model.predict(input) : tryProbabilities(model, input)?.[classIndex];
-    return typeof value === 'number' ? value : NaN;
-  };
-  const score = scoreRow(row);
-  const effects = columns.flatMap((column) => {
-    const cell = row[column];
-    if (cell === null || cell === undefined) return [];
-    return [{ column, cell, effect: score - scoreRow({ ...row, [column]: null }) }];
-  });
-  const size = ({ effect }: CellEffect) => Math.abs(effect);
-  const sorted = effects
-    .filter(({ effect }) => Math.abs(effect) > 0)
-    .sort((a, b) => size(b) - size(a));
-  const largest = sorted[0] ? size(sorted[0]) : 0;
-  return sorted
-    .slice(0, effectsShown)
-    .filter((cellEffect) => size(cellEffect) >= minEffectFraction * largest);
 }
 
 /**

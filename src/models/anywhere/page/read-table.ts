@@ -7,6 +7,9 @@ import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
 import { looksLikeJson } from '../../../data/convert/tables/json-text.ts';
 import { selectListCells } from '../../../data/cells/integer-tags.ts';
 import { readRecords } from '../../../data/convert/tables/records.ts';
+import { splitText } from '../../../data/probe/split-text.ts';
+import { listSavedColumns } from '../../../data/table/saved-columns.ts';
+import type { Schema } from '../../../engine/dataset/schema.ts';
 import { readZipArchive, gunzip } from './archive.ts';
 
 /** Name and content of a file, or of pasted cells. `encoding`: the one that the user has chosen. */
@@ -16,49 +19,6 @@ export type TableFile = {
   readonly encoding?: string | undefined;
 };
 export type Lines = readonly (readonly string[])[];
-
-/** The cells of each line; a quoted cell may have line breaks and the delimiter in it. */
-export function parseDelimited(text: string, delimiter: string): string[][] {
-  const lines: string[][] = [];
-  let line: string[] = [];
-  for (let at = 0; at <= text.length; at++) {
-    let cell = '';
-    if (text[at] === '"') {
-      let end = text.indexOf('"', at + 1);
-      while (end >= 0 && text[end + 1] === '"') end = text.indexOf('"', end + 2);
-      if (end < 0) end = text.length;
-      cell = text.slice(at + 1, end).replaceAll('""', '"');
-      at = end + 1;
-    }
-    const from = at;
-    while (at < text.length && text[at] !== delimiter && text[at] !== '\n') at += 1;
-    line.push((cell + text.slice(from, at)).replace(/\r$/, ''));
-    if (text[at] === delimiter) continue;
-    if (line.length > 1 || line[0] !== '') lines.push(line);
-    line = [];
-  }
-  return lines;
-}
-
-const delimiters = [',', ';', '\t', '|'];
-const sniffLength = 20_000;
-
-/** The delimiter that yields the most known column names. Ties go to the one that yields the most cells. */
-export function detectDelimiter(text: string, names: ReadonlySet<string>): string {
-  const candidates = delimiters.map((delimiter) => {
-    const lines = parseDelimited(text.slice(0, sniffLength), delimiter);
-    const known = lines.map((line) => line.filter((cell) => names.has(cell.trim())).length);
-    return { delimiter, known: Math.max(0, ...known), width: lines[0]?.length ?? 0 };
-  });
-  const [best] = candidates.sort((a, b) => b.known - a.known || b.width - a.width);
-  return best!.delimiter;
-}
-
-function parseLines(raw: string, names: ReadonlySet<string>): Lines {
-  // Programs for the classic Macintosh end lines with CR alone.
-  const text = raw.includes('\n') ? raw : raw.replaceAll('\r', '\n');
-  return parseDelimited(text, detectDelimiter(text, names));
-}
 
 async function readSheetLines(bytes: Uint8Array): Promise<Lines> {
   const archive = readZipArchive(bytes);
@@ -98,12 +58,15 @@ export async function readLinesOrText(
   return looksLikeJson(text) ? readJsonLines(name, text, rules) : text;
 }
 
-/** Reads the lines of a table. `names`: the expected columns. */
-export async function readLines(file: TableFile, names: ReadonlySet<string>): Promise<Lines> {
+/** Reads the lines of a table for a model with this schema. */
+export async function readLines(file: TableFile, schema: Schema): Promise<Lines> {
+  const headings = listSavedColumns(schema).flatMap(({ heading }) => heading || []);
+  const names = new Set(headings);
   const listCells = selectListCells(names);
   const content = await readLinesOrText(file, {
     keepsWrappers: hasWrapperColumn(names),
     isListCell: (name) => listCells.has(name),
   });
-  return typeof content === 'string' ? parseLines(content, names) : content;
+  if (typeof content !== 'string') return content;
+  return splitText(file.name, content, schema.named ? { names: headings } : { isUnnamed: true });
 }

@@ -4,7 +4,6 @@ import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel, ColumnFacts } from '../../core/model.ts';
 import type { Explainer, RankedField } from '../../explain/explanation.ts';
 import { listFields, type Field } from '../../explain/fields.ts';
-import { logOddsSecant } from '../../explain/odds.ts';
 import { computeLocalFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { computePartialDependence, computeLinearEffects } from './effects.ts';
 import {
@@ -12,6 +11,7 @@ import {
   createClassifierModel,
   getColumnMoments,
   createExplainedModel,
+  computeContributions,
   computeLinearScores,
   type LinearModel,
   type ColumnMoments,
@@ -36,28 +36,6 @@ function computeImportance(model: ExplainedModel, { columns, feature }: Field): 
   }
   const mean = sum((weight, moment) => weight * moment.mean);
   return Math.sqrt(Math.max(0, sum((weight, moment) => weight ** 2 * moment.mean) - mean ** 2));
-}
-
-/** Contributions of a row's cells to its explained score, compared with a row that has the mean in each column. */
-function computeContributions(
-  { lines, classIndex, means }: ExplainedModel,
-  fields: readonly Field[],
-  row: Float32Array,
-) {
-  const [from, to] = [computeLinearScores(lines, means), computeLinearScores(lines, row)];
-  const factors = lines.outputs === 1 ? [1] : logOddsSecant(from, to, classIndex);
-  const contribution = (column: number) =>
-    factors.reduce(
-      (sum, factor, output) =>
-        sum + factor * lines.getWeight(column, output) * (row[column]! - means[column]!),
-      0,
-    );
-  return {
-    mean: selectExplainedScore(from, classIndex),
-    adds: fields.map(({ columns }) =>
-      columns.reduce((sum, column) => sum + contribution(column), 0),
-    ),
-  };
 }
 
 /** `data` supplies the distribution of the columns if the model does not store it. */

@@ -3,7 +3,7 @@ import { isLogarithmic, type RegressionLoss } from '../../metrics/losses.ts';
 import type { Session, SampleFacts, FeatureStats } from '../../core/model.ts';
 import type { ScoreUnit } from '../../explain/explanation.ts';
 import type { Estimate, Field } from '../../explain/fields.ts';
-import { meanLogOddsGradient, computeLogOdds } from '../../explain/odds.ts';
+import { logOddsSecant, meanLogOddsGradient, computeLogOdds } from '../../explain/odds.ts';
 import { drawTypicalRows } from '../../explain/typical.ts';
 import { meanScore, fromDisplayValue, shiftBetween, type Weighted } from '../../explain/units.ts';
 import type { LinearFacts } from './facts.ts';
@@ -100,6 +100,28 @@ export const computeLinearScores = (
 /** The score that is explained: the regression score, or the log odds of class `classIndex`. */
 export const selectExplainedScore = (scores: readonly number[], classIndex: number) =>
   scores.length === 1 ? scores[0]! : computeLogOdds(scores, classIndex);
+
+/** Contributions of a row's cells to its explained score, compared with a row that has the mean in each column. */
+export function computeContributions(
+  { lines, classIndex, means }: Pick<ExplainedModel, 'lines' | 'classIndex' | 'means'>,
+  fields: readonly Field[],
+  row: Float32Array,
+) {
+  const [from, to] = [computeLinearScores(lines, means), computeLinearScores(lines, row)];
+  const factors = lines.outputs === 1 ? [1] : logOddsSecant(from, to, classIndex);
+  const contribution = (column: number) =>
+    factors.reduce(
+      (sum, factor, output) =>
+        sum + factor * lines.getWeight(column, output) * (row[column]! - means[column]!),
+      0,
+    );
+  return {
+    mean: selectExplainedScore(from, classIndex),
+    adds: fields.map(({ columns }) =>
+      columns.reduce((sum, column) => sum + contribution(column), 0),
+    ),
+  };
+}
 
 /** Means of the columns, as far as they are known. */
 function getColumnMeans(

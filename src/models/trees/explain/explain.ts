@@ -1,12 +1,12 @@
 // Explains a model of trees by the gains of its splits, and by the number of rows in each of its nodes.
 import type { Session, TrainedModel, SampleFacts, FeatureStats } from '../../core/model.ts';
-import type { Explainer, CurvePoint, ScoreUnit, RankedField } from '../../explain/explanation.ts';
+import type { Explainer, CurvePoint, RankedField } from '../../explain/explanation.ts';
 import { listFields, orderByColumn, formatValue, type Field } from '../../explain/fields.ts';
 import type { TreesMetadata } from '../stored.ts';
 import type { Encoding } from '../encodings.ts';
 import { locateEncodings, viewEncodings } from '../target-encoding/tensor.ts';
 import { thin, partialDependence, listThresholds } from './columns.ts';
-import { createScoreTransform, type ScoreTransform } from './score-transform.ts';
+import { createScoreTransform, getScoreUnit, type ScoreTransform } from './score-transform.ts';
 import { computeRowShap, computeShap, mapColumns } from './shap.ts';
 import { readScoreTrees, summarizeTrees, type ScoreTrees, type TreeSummary } from './trees.ts';
 import { forEachTreeSum } from '../predict.ts';
@@ -84,11 +84,6 @@ function rankFields(facts: Metadata, { inputs }: TreeSummary): readonly RankedFi
     .sort((a, b) => b.gain - a.gain);
 }
 
-function scoreUnit({ link, classes }: Metadata): ScoreUnit {
-  if (classes.length > 0) return link === 'votes' ? 'share' : 'log odds';
-  return link === 'exp' ? 'logarithm' : 'number';
-}
-
 export function explainTrees(
   session: Session,
   trained: TrainedModel<Metadata>,
@@ -116,7 +111,7 @@ export function explainTrees(
   let scores: readonly ScoreTrees[] | undefined;
   return {
     what: classes.length > 0 ? (link === 'votes' ? 'share of the trees for' : 'log odds of') : '',
-    unit: scoreUnit(facts),
+    unit: getScoreUnit(facts),
     mean,
     gainMeasure: 'split gain',
     fields,

@@ -1,4 +1,5 @@
 // Converts the sums of a model's trees to the score that is explained, such as the log odds of one class.
+import type { ScoreUnit } from '../../explain/explanation.ts';
 import { logOddsSecant, computeLogOdds } from '../../explain/odds.ts';
 import { getInverseLink } from '../one-row.ts';
 import type { TreesMetadata } from '../stored.ts';
@@ -12,6 +13,11 @@ export type ScoreTransform = {
   /** One slope per sum, such that Σ_k slope_k · (to_k − from_k) equals the change of the score. */
   factors(from: readonly number[], to: readonly number[]): readonly number[];
 };
+
+export function getScoreUnit({ link, classes }: TreesMetadata): ScoreUnit {
+  if (classes.length > 0) return link === 'votes' ? 'share' : 'log odds';
+  return link === 'exp' ? 'logarithm' : 'number';
+}
 
 const step = 1e-4;
 

@@ -1,6 +1,10 @@
 // The result of a run: the quality of its model, preferably on rows that it was not trained on.
 import type { Report } from '../../../models/metrics/report.ts';
-import { formatHeadline, withNoBreakSpaces } from '../../../models/metrics/format.ts';
+import {
+  describeTestRows,
+  formatHeadline,
+  withNoBreakSpaces,
+} from '../../../models/metrics/format.ts';
 import { isHigherBetter, isLowerBetter, isConvergenceMetric, stepInfoNames } from './progress.ts';
 import { metricName } from '../../../models/metrics/progress.ts';
 import type { Run } from './run.ts';
@@ -46,8 +50,8 @@ export function listScores({ end }: Run): Readonly<Record<string, number>> {
 /** Undefined for a model that reports only its objective. */
 export function resultSentence(run: Run): Sentence | undefined {
   const { test, objective } = run.end?.done ?? {};
-  const { source, folds = 1, report, targets = [] } = test ?? {};
-  const which = source === 'files' || folds === 1 ? 'of the test set' : 'in cross-validation';
+  const { report, targets = [] } = test ?? {};
+  const which = describeTestRows(test ?? {});
   const describe = (one: Report): Sentence => {
     const [summary = '', baseline = ''] = formatHeadline(one, which).map(withNoBreakSpaces);
     return [{ text: summary, tone: 'good' }, `; ${baseline}.`];
