@@ -1,4 +1,5 @@
 // npm run site: builds the manual as a static site with VitePress. vitepress/pages.mjs says which pages it has.
+// A site that is up to date is not built again.
 //
 //   --preview     then serves the site on this machine, until it is interrupted
 //   --base PATH   the path under which a server will publish it, such as /perpetuum/; default: /
@@ -6,6 +7,7 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { hashInputs, runStep } from './incremental.mjs';
 import { planSite } from './vitepress/pages.mjs';
 import { root, runTool, setupSite } from './setup.mjs';
 
@@ -42,22 +44,25 @@ if (problems.length > 0) {
   console.error(problems.join('\n'));
   process.exit(1);
 }
-rmSync(generated, { recursive: true, force: true });
-for (const [path, text] of pages) writeGenerated(path, text);
-for (const path of files)
-  cpSync(join(root, path), join(generated, 'public', path), { recursive: true });
-writeGenerated('site.json', JSON.stringify({ base, navigation, searchTexts }));
+const settings = JSON.stringify({ base, navigation, searchTexts });
 
-const status = runTool(
-  'build/vitepress/node_modules/vitepress/bin/vitepress.js',
-  ['build', '--outDir', out],
-  {
-    cwd,
-  },
-);
-// After a failure, the pages stay: VitePress's message names their lines.
-if (status !== 0) process.exit(status);
-rmSync(generated, { recursive: true });
+function buildSite() {
+  rmSync(generated, { recursive: true, force: true });
+  for (const [path, text] of pages) writeGenerated(path, text);
+  for (const path of files)
+    cpSync(join(root, path), join(generated, 'public', path), { recursive: true });
+  writeGenerated('site.json', settings);
+  const vitepress = 'build/vitepress/node_modules/vitepress/bin/vitepress.js';
+  const status = runTool(vitepress, ['build', '--outDir', out], { cwd });
+  // After a failure, the pages stay: VitePress's message names their lines.
+  if (status !== 0) process.exit(status);
+  rmSync(generated, { recursive: true });
+  return [out];
+}
+
+const tools = ['.vitepress/config.mjs', '.vitepress/theme', 'commands.mjs', 'package-lock.json'];
+const inputs = [...files, ...tools.map((path) => `build/vitepress/${path}`)];
+await runStep('site', hashInputs(inputs, [out, settings, ...pages]), buildSite);
 
 if (options.preview) {
   // Vite's server listens on localhost only; that of VitePress would listen on every interface.

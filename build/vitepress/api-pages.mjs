@@ -5,6 +5,7 @@
 //   api/topics/SECTION.md   the functions and types of a section
 //
 // Only classes have files of their own, so `Pipeline` and `pipeline` cannot collide.
+import { memberPattern, selectOptions } from './class-options.mjs';
 
 export const apiPath = 'docs/reference/api.md';
 export const apiFolder = 'docs/reference/api';
@@ -12,11 +13,11 @@ export const apiFolder = 'docs/reference/api';
 /** Around the id of a heading. The usual braces would also match the text of the manual. */
 export const idDelimiters = { leftDelimiter: '%{', rightDelimiter: '}%' };
 
-const formatHeading = (level, text, id) => `${'#'.repeat(level)} ${text} %{#${id}}%`;
+export const formatHeading = (level, text, id) => `${'#'.repeat(level)} ${text} %{#${id}}%`;
 const joinBlocks = (blocks) => `${blocks.filter(Boolean).join('\n\n')}\n`;
 
 /** GitHub's anchor of a heading in ASCII. */
-const slug = (title) =>
+export const slug = (title) =>
   title
     .toLowerCase()
     .replaceAll(/[^\w -]/g, '')
@@ -61,9 +62,6 @@ function parseReference(text) {
   return { introduction: lead.replaceAll(/^\|.*\n?/gm, '').trim(), sections };
 }
 
-/** A list item that begins with the signature of an option, a property or a method. */
-const memberPattern = /^- (`+ ?(?:static |readonly )*(\w+)\??[:(<].*)$/gm;
-
 /** A bold sentence that introduces a group of members. */
 const groupPattern = /^\*\*(.+?)\.\*\* ?(?=.*\n\n- `)/gm;
 
@@ -87,8 +85,16 @@ function findOptionTypes(entry, types) {
   return [...found];
 }
 
+/** Options that only keep ported code running are folded away, and have no headings. */
+const formatIgnored = (lines) =>
+  lines.length > 0 &&
+  `::: details Options that are accepted, but have no effect\n${lines.join('\n')}\n:::`;
+
 function createClassPage(entry, types) {
-  const optionTypes = findOptionTypes(entry, types);
+  const optionTypes = findOptionTypes(entry, types).flatMap((type) => {
+    const options = selectOptions(entry.name, type.text);
+    return options ? { ...type, ...options } : [];
+  });
   const anchors = [entry, ...optionTypes].map(({ anchor }) => anchor);
   const nameAnchor = createAnchors(anchors);
   const firstMember = entry.text.search(memberPattern);
@@ -99,19 +105,23 @@ function createClassPage(entry, types) {
     formatHeading(2, i === 0 ? 'Options' : `Options from ${name}`, anchor);
   const options = optionTypes.flatMap((type, i) => [
     formatTitle(type, i),
-    formatMembers(type.text, nameAnchor),
+    formatMembers(type.lines.join('\n'), nameAnchor),
+    formatIgnored(type.ignored),
   ]);
   const memberBlocks = members
     ? [formatHeading(2, 'Members', nameAnchor('Members')), formatMembers(members, nameAnchor)]
     : [];
   // Classes share options. The search has their text once, under their type, and here only their names.
   const optionNames = optionTypes
-    .flatMap(({ text }) => Array.from(text.matchAll(memberPattern), ([, , name]) => name))
+    .flatMap(({ lines }) =>
+      Array.from(lines.join('\n').matchAll(memberPattern), ([, , name]) => name),
+    )
     .join(' ');
   const searchedOptions = optionNames ? [formatTitle(optionTypes[0], 0), optionNames] : [];
   return {
     path: entry.path,
     anchors,
+    frontmatter: { pageClass: 'members' },
     text: joinBlocks([title, lead, ...options, ...memberBlocks]),
     searchText: joinBlocks([title, lead, ...searchedOptions, ...memberBlocks]),
   };

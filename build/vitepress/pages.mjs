@@ -2,7 +2,7 @@
 // a README is its folder's index, the API reference is split, and each linked source file or folder gets a page.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { apiFolder, apiPath, splitReference } from './api-pages.mjs';
+import { apiFolder, apiPath, formatHeading, slug, splitReference } from './api-pages.mjs';
 
 const contentsPath = 'docs/README.md';
 const projectPages = {
@@ -75,6 +75,19 @@ function readSections(contents) {
     })),
   }));
 }
+
+/** What the table of contents says after the link of a page, by the page's path. */
+const readTopics = (contents) =>
+  new Map(
+    Array.from(contents.matchAll(/^ *- \[.+?\]\((.+?)\): (.+)/gm), ([, target, topics]) => [
+      toPagePath(posix.join('docs', target)),
+      topics,
+    ]),
+  );
+
+/** The heading keeps its anchor. */
+const addTopics = (text, topics) =>
+  text.replace(/^# (.+)/, (_, title) => formatHeading(1, `${title}: ${topics}`, slug(title)));
 
 function createNavigation(contents, apiSidebar, hasDemo) {
   const manual = { text: 'Documentation', link: `/${toPagePath(contentsPath)}` };
@@ -191,12 +204,15 @@ export function planSite(root) {
     .flatMap(({ items }) => items.map(({ link }) => (link === '/' ? '/index.md' : link)));
   const pages = new Map();
   const searchTexts = {};
+  const topics = readTopics(read(contentsPath));
   for (const [path, draft] of drafts) {
     // VitePress would offer the sidebar's first page as the next one.
     const pager = inSidebar.includes(`/${path}`) ? {} : { prev: false, next: false };
     const frontmatter = formatFrontmatter({ ...draft.frontmatter, ...pager });
     pages.set(path, frontmatter + resolveLinks(draft.text, draft));
     if (draft.searchText !== undefined) searchTexts[path] = draft.searchText;
+    // Readers search for a topic in their own words, which the title may lack.
+    else if (topics.has(path)) searchTexts[path] = addTopics(draft.text, topics.get(path));
   }
   const lowerCase = [...pages.keys()].map((path) => path.toLowerCase());
   for (const path of lowerCase.filter((each, i) => lowerCase.indexOf(each) < i))

@@ -1,7 +1,15 @@
 // The manual's site. Every tier checks which pages it has and where their links lead. `npm run test:all` also builds it,
 // serves it below a path as GitHub Pages does, and uses it in a real Chromium.
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -43,11 +51,32 @@ test('site: each class has a page with the options that its constructor takes', 
     const page = plan.pages.get(`docs/reference/api/${name}.md`) ?? '';
     const [, entry = ''] = text.split(`\n### ${type} type\n`);
     const options = listMatches(entry.split(/^###? /m)[0]!, /^- `(\w+)\??:/gm);
-    return options.filter((one) => !page.includes(`### ${one} `)).map((one) => `${name}: ${one}`);
+    const isOfOneTask = (one: string) =>
+      new RegExp(
+        `^- \`${one}\\?:.*<br>(For (reg|rank|class)|Binary|Weights of|The same as)`,
+        'm',
+      ).test(entry);
+    return options
+      .filter((one) => !new RegExp(`\`${one}[?\`]`).test(page))
+      .filter((one) => !(/(Classifier|Regressor|Ranker)$/.test(name!) && isOfOneTask(one)))
+      .map((one) => `${name}: ${one}`);
   });
   assert.equal(missing, []);
   const forest = plan.pages.get('docs/reference/api/RandomForestClassifier.md')!;
   for (const option of ['maxDepth', 'randomState']) assert.match(forest, `### ${option} `);
+});
+
+test('site: a class has no entries for aliases, ignored options and the options of other tasks', () => {
+  const read = (task: string) => plan.pages.get(`docs/reference/api/GradientBoosting${task}.md`)!;
+  const select = (task: string) =>
+    ['classWeight', 'threshold', 'quantile', 'top', 'learningRate', 'eta', 'booster'].filter(
+      (name) => read(task).includes(`### ${name} `),
+    );
+  assert.equal(select('Classifier'), ['classWeight', 'threshold', 'learningRate']);
+  assert.equal(select('Regressor'), ['quantile', 'learningRate']);
+  assert.equal(select('Ranker'), ['top', 'learningRate']);
+  assert.match(read('Regressor'), /^- `learningRate\?.* Also called `eta`\.$/m);
+  assert.match(read('Regressor'), /^::: details .*\n(- .*\n)*- `booster/m);
 });
 
 const reference = `# API reference
@@ -131,7 +160,7 @@ test('site: commands are copied without prompts, output and explanations', () =>
 });
 
 const base = '/perpetuum/';
-const desktop = { width: 1400, height: 900 };
+const desktop = { width: 1600, height: 900 };
 const phone = { width: 375, height: 700 };
 const types: Readonly<Record<string, string>> = {
   '.html': 'text/html',
@@ -157,9 +186,12 @@ longTest('site: the build leaves a folder with other files alone', () =>
   }),
 );
 
-longTest('site: it builds', () => {
+longTest('site: it builds, and only once', () => {
   const { status, stdout, stderr } = buildSite(folder);
   assert.is(status, 0, stdout + stderr);
+  const readTime = () => statSync(join(folder, 'index.html')).mtimeMs;
+  const built = readTime();
+  assert.equal([buildSite(folder).status, readTime()], [0, built]);
 });
 
 /** Opens a page of the site, and waits until Vue has hydrated it. */
@@ -230,7 +262,10 @@ browserTest(
       ['GradientBoostingClasifier', /api\/GradientBoostingClassifier\.html/, 1],
       ['minSamplesLeaf', /options-minsamplesleaf$/, 1],
       ['min_samples_leaf', /options-minsamplesleaf$/, 1],
-      ['n_jobs', /multicore-training\.html|njobs$/, 1],
+      ['n_jobs', /multicore-training\.html/, 1],
+      ['time series', /tutorials\/forecasting\.html/, 1],
+      ['outliers', /reference\/isolation-forest\.html/, 1],
+      ['predictProba', /api\/ClassificationModel\.html#predictproba$/, 1],
       ['ERR_PEER_LOST', /errors\.html|fault-tolerance\.html/, 3],
       ['RandomForestClassifier maxDepth', /api\/RandomForestClassifier\.html/, 1],
       ['Pipeline', /api\/Pipeline\.html/, 5],
@@ -266,6 +301,18 @@ browserTest('site: every page hydrates without errors, and fits a phone', async 
     if (width > phone.width) wide.push(`${address}: ${width} pixels`);
   }
   assert.equal(wide, []);
+});
+
+browserTest('site: no code is cut off on a laptop', async (tab, visit) => {
+  const cut: string[] = [];
+  const wide = `${selectAll('.vp-doc pre')}.filter((code) => code.scrollWidth > code.clientWidth)`;
+  for (const address of addresses.filter((one) => !/\/api\/[A-Z]|-source\.html/.test(one))) {
+    await visit(address, { width: 1280, height: 800 });
+    if (await tab.evaluate<number>(`${wide}.length`)) cut.push(address);
+  }
+  assert.equal(cut, []);
+  await visit('docs/getting-started/quickstart.html', { width: 1280, height: 800 });
+  assert.ok(await tab.evaluate(`${select('.VPLocalNavOutlineDropdown')}.checkVisibility()`));
 });
 
 /** The ids of a page and the targets of its internal links and images, as the browser parses them. */

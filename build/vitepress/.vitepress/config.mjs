@@ -57,11 +57,13 @@ const search = {
       // A short word is one typo away from many others, and the start of many: port, part, portable.
       fuzzy: (term) => (term.length > 6 ? 0.15 : false),
       weights: { fuzzy: 0.2, prefix: 0.2 },
-      // Explanations rank above lists of members, and those above the project's own records.
+      // A page about a topic ranks above a section, explanations above lists of members, and those above the project's own
+      // records. Many classes have the same members: those of the two kinds of model that most fits return come first.
       boostDocument(id, _term, { titles }) {
         if (/\/(CHANGELOG|CONTRIBUTING|ARCHITECTURE)\.html|\/bench\//.test(id)) return 0.3;
-        if (!id.includes('/docs/reference/api/')) return 1;
-        return titles.length === 0 ? 1 : 0.5;
+        if (!id.includes('/docs/reference/api/')) return titles.length === 0 ? 2 : 1;
+        if (titles.length === 0) return 1.5;
+        return /\/(Classification|Regression)Model\.html/.test(id) ? 0.8 : 0.5;
       },
     },
   },
