@@ -75,7 +75,7 @@ test('site: a class has no entries for aliases, ignored options and the options 
   assert.equal(select('Classifier'), ['classWeight', 'threshold', 'learningRate']);
   assert.equal(select('Regressor'), ['quantile', 'learningRate']);
   assert.equal(select('Ranker'), ['top', 'learningRate']);
-  assert.match(read('Regressor'), /^- `learningRate\?.* Also called `eta`\.$/m);
+  assert.match(read('Regressor'), /^`learningRate\?.* Also called `eta`\.$/m);
   assert.match(read('Regressor'), /^::: details .*\n(- .*\n)*- `booster/m);
 });
 
