@@ -47,8 +47,8 @@ const formatRatio = (a: number | undefined, b: number | undefined) =>
 
 async function measureRun(command: Command, cores: number): Promise<Run> {
   if (cores === 2) return { seconds: await timeCommand(command, cores) };
-  const { events, peakMiB } = await traceCommand(command, cores, values.where);
-  const stretches = replayTrace(events);
+  const { events, background, peakMiB } = await traceCommand(command, cores, values.where);
+  const stretches = replayTrace(events, background);
   const path = values.where ? nameCriticalPath(events, stretches, cores).slice(0, 20) : [];
   for (const [code, seconds] of path) process.stderr.write(`  ${seconds.toFixed(2)} s ${code}\n`);
   return { ...summarizeReplay(stretches, cores), peakMiB };

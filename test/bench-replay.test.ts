@@ -42,4 +42,28 @@ for (const fanOut of [threads, 4, 2]) {
   });
 }
 
+test('replay: no thread waits for the backlog of a background thread', () => {
+  const steps = [
+    // Thread 1 hands thread 2 a long task, and later a part of a garbage collection.
+    ['in', 1, 0],
+    ['wake', 1, 10, 2],
+    ['out', 1, 20],
+    ['in', 2, 20],
+    ['sleep', 2, 4020],
+    ['in', 1, 4020],
+    ['wake', 1, 4100, 2],
+    ['sleep', 1, 4120],
+    ['in', 2, 4120],
+    ['wake', 2, 4130, 1],
+    ['sleep', 2, 4140],
+    ['in', 1, 4140],
+    ['exit', 1, 9140],
+  ] as const;
+  const events = steps.map(([kind, tid, at, wakee = 0]) => ({ kind, pid: 1, tid, at, wakee }));
+  const predict = (background: number[]) =>
+    summarizeReplay(replayTrace(events, new Set(background)), 2).seconds;
+  assert.ok(predict([]) > 0.009);
+  assert.ok(Math.abs(predict([2]) - 0.00512) < 1e-4);
+});
+
 test.run();

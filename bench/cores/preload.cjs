@@ -1,5 +1,6 @@
 // Runs first in each thread of a measured command. It reports PERPETUUM_BENCH_CORES cores to the main thread, and writes the time
-// of each `process.emit('span')` to PERPETUUM_BENCH_MARKS. Workers still see the one real core, so they never spin.
+// of each `process.emit('span')` to PERPETUUM_BENCH_MARKS, and the ids of V8's background threads beside it. Workers still see the
+// one real core, so they never spin.
 const fs = require('node:fs');
 const os = require('node:os');
 const threads = require('node:worker_threads');
@@ -25,5 +26,9 @@ if (cores !== undefined) {
   // On a shared core time passes more slowly, so a thread must not poll as often.
   const { wait } = Atomics;
   Atomics.wait = (cells, index, seen, ms) => wait(cells, index, seen, ms * 100);
-  if (threads.isMainThread) reportCores();
+  if (threads.isMainThread) {
+    reportCores();
+    const others = fs.readdirSync('/proc/self/task').filter((id) => id !== `${process.pid}`);
+    fs.appendFileSync(`${marks}.background`, `${others.join(' ')}\n`);
+  }
 }

@@ -38,6 +38,9 @@ function notePeaks(pid: string, peaks: Map<string, number>): void {
   }
 }
 
+const readNumbers = (file: string): number[] =>
+  existsSync(file) ? Array.from(readFileSync(file, 'utf8').match(/\d+/g) ?? [], Number) : [];
+
 /** `from`, `to`: the times of the command's two `process.emit('span')`, if it has them. @throws if it fails */
 async function runMarked(folder: string, { words, variables }: Command, nodeFlags = '') {
   const marks = join(folder, 'marks');
@@ -52,9 +55,9 @@ async function runMarked(folder: string, { words, variables }: Command, nodeFlag
   const timer = setInterval(() => notePeaks(`${child.pid}`, peaks), 100);
   const [code] = (await once(child, 'close').finally(() => clearInterval(timer))) as [number];
   if (code !== 0) throw new Error(`exit code ${code}: ${output}`);
-  const times = existsSync(marks) ? readFileSync(marks, 'utf8').match(/\d+/g)! : [];
-  const [from = 0, to = Infinity] = times.map(Number);
-  return { from, to, peakMiB: sumBy([...peaks.values()]) / 1024 };
+  const [from = 0, to = Infinity] = readNumbers(marks);
+  const background = new Set(readNumbers(`${marks}.background`));
+  return { from, to, background, peakMiB: sumBy([...peaks.values()]) / 1024 };
 }
 
 function withFolder<T>(body: (folder: string) => Promise<T>): Promise<T> {
@@ -99,7 +102,7 @@ export const traceCommand = (command: Command, cores: number, hasSamples = false
     };
     const flags = '--perf-basic-prof-only-functions --interpreted-frames-native-stack';
     const running = runMarked(folder, traced, hasSamples ? flags : '');
-    const { from, to, peakMiB } = await running.finally(() => ticker.kill());
+    const { from, to, ...rest } = await running.finally(() => ticker.kill());
     const events = readTrace(readFileSync(join(folder, 'perf.data')));
-    return { events: cutTrace(events, from, to), peakMiB };
+    return { events: cutTrace(events, from, to), ...rest };
   });

@@ -3,7 +3,8 @@
 //
 // Arrivals at a barrier are invisible, so the waker first catches up with the woken thread's team: those that were last
 // released with it or by it, and sleep again. Waits for locks do not count: on one core, most are for a preempted holder.
-import { sumBy } from '../../src/base/lists.ts';
+// Nor do waits for V8's background threads, which mostly optimize code. They help to collect garbage only while they are idle.
+import { maxBy, sumBy } from '../../src/base/lists.ts';
 import type { TraceEvent } from './trace.ts';
 
 /** The time slice of a traced thread. It bounds how far a thread can run ahead of the others. */
@@ -29,6 +30,7 @@ type Team = Clock & { readonly met: Set<Team> };
 /** A thread's state before a timer woke it. */
 type Poll = Clock & { readonly ran: number; isIdle?: boolean };
 type Thread = Clock & {
+  readonly isBackground: boolean;
   ran: number;
   isAwake: boolean;
   /** Set while it has the core. */
@@ -103,10 +105,13 @@ class Replay {
   wake(thread: Thread, event: TraceEvent, wakee: Thread | undefined): void {
     if (thread.since === undefined || wakee === undefined || wakee.isAwake) return;
     this.#advance(thread, event, wakeCosts.wakerUs);
-    const team = joinRelease(thread, wakee);
-    [thread.ranAtWake, thread.poll] = [thread.ran, undefined];
-    [wakee.team, wakee.led, wakee.ranWhenWoken] = [team, undefined, wakee.ran];
-    catchUp(wakee, thread, wakeCosts.delayUs);
+    thread.poll = undefined;
+    if (!thread.isBackground && !wakee.isBackground) {
+      const team = joinRelease(thread, wakee);
+      thread.ranAtWake = thread.ran;
+      [wakee.team, wakee.led, wakee.ranWhenWoken] = [team, undefined, wakee.ran];
+    }
+    if (!thread.isBackground || wakee.isBackground) catchUp(wakee, thread, wakeCosts.delayUs);
     this.#setAwake(wakee, true);
   }
 
@@ -123,15 +128,21 @@ class Replay {
     const { poll } = thread;
     if (poll && thread.ran - poll.ran < sliceUs)
       [thread.clock, thread.last, poll.isIdle] = [poll.clock, poll.last, true];
-    for (const team of [thread.team, thread.led, this.#everyone]) if (team) catchUp(team, thread);
+    const teams = thread.isBackground ? [] : [thread.team, thread.led, this.#everyone];
+    for (const team of teams) if (team) catchUp(team, thread);
     [thread.ranAtWake, thread.poll] = [undefined, undefined];
   }
 }
 
-export function replayTrace(events: readonly TraceEvent[]): Stretch[] {
+/** `background`: the ids of V8's threads for compiling and collecting garbage. */
+export function replayTrace(
+  events: readonly TraceEvent[],
+  background: ReadonlySet<number> = new Set(),
+): Stretch[] {
   const threads = new Map<number | undefined, Thread>();
   for (const { kind, tid } of events)
-    if (kind === 'in' && !threads.has(tid)) threads.set(tid, { clock: 0, ran: 0, isAwake: false });
+    if (kind === 'in' && !threads.has(tid))
+      threads.set(tid, { clock: 0, ran: 0, isAwake: false, isBackground: background.has(tid) });
   const replay = new Replay();
   for (const event of events) {
     const { kind, tid, wakee } = event;
@@ -139,7 +150,9 @@ export function replayTrace(events: readonly TraceEvent[]): Stretch[] {
     if (thread && kind !== 'sample')
       replay[kind === 'exit' ? 'sleep' : kind](thread, event, threads.get(wakee));
   }
-  return replay.stretches.filter(({ poll }) => !poll?.isIdle);
+  const stretches = replay.stretches.filter(({ poll }) => !poll?.isIdle);
+  const last = maxBy(stretches, ({ tid, end }) => (background.has(tid) ? 0 : end), 0);
+  return stretches.filter(({ start }) => start < last);
 }
 
 /** Number of the sorted values that are at most `value`. */
