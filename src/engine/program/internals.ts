@@ -98,3 +98,14 @@ export const withSupervisorCall = (call: ((request: unknown) => void) | undefine
  */
 export const callSupervisor = (ctx: object, request: unknown): void =>
   (Reflect.get(ctx, supervisorCallKey) as (request: unknown) => void)(request);
+
+const barrierKey = Symbol.for('perpetuum.barrier');
+
+export const withBarrier = (wait: () => boolean): object => ({ [barrierKey]: wait });
+
+/**
+ * For a function of `afterCollectives`: waits until all workers of the clock have called this, which is cheaper than
+ * another stage. If it returns false, as it does in a simulation, no worker has waited, and the caller must begin that stage.
+ */
+export const tryBarrier = (ctx: object): boolean =>
+  (Reflect.get(ctx, barrierKey) as () => boolean)();

@@ -11,7 +11,7 @@ import { openRingWriter } from '../memory/ring.ts';
 import { openGauge } from './gauge.ts';
 import { recordLockOrder } from './record/lock-order.ts';
 import { recordWorker } from './record/worker-log.ts';
-import { openControl, type Control } from '../parameter-server/control.ts';
+import { openControl, type Activity, type Control } from '../parameter-server/control.ts';
 import { createLock } from '../parameter-server/lock.ts';
 import type { ActorContext } from './context.ts';
 import type { ThreadMeter } from './meter/thread-meter.ts';
@@ -89,6 +89,20 @@ const createSupervisorCall =
     control.setActivity(thread, now);
   };
 
+/**
+ * Waits in the middle of a push, without returning to the loop. The way there and back is code that the kernels have evicted
+ * from the cache, and takes as long as a short phase's work.
+ */
+const createBlocker =
+  ({ thread, control, gauge }: Pick<ActorContext, 'thread' | 'control' | 'gauge'>) =>
+  (activity: Activity, isReady: () => boolean): void => {
+    const sinceMs = gauge ? performance.now() : 0;
+    control.setActivity(thread, activity);
+    control.waitUntil(thread, isReady);
+    control.setActivity(thread, 'pushing');
+    gauge?.waited(performance.now() - sinceMs);
+  };
+
 /** Creates the actor of a thread. `loop` runs the actor's part of a run; `load` loads the program's code for the part. */
 export function createActor<Summary, Program>(
   boot: Boot,
@@ -131,7 +145,9 @@ export function createActor<Summary, Program>(
           callSupervisor: createSupervisorCall(boot, baseControl),
           ...hooks,
         };
-        const value = await loop({ ...resources, ...optional, program, plan });
+        const context = { ...resources, ...optional, program, plan };
+        const blocking = !plan.cluster && !replayLog && { blockUntil: createBlocker(context) };
+        const value = await loop({ ...context, ...blocking });
         if (!('builtIn' in plan.program)) await drainCallbacks();
         return { ok: true, value };
       } catch (thrown) {

@@ -7,7 +7,7 @@ import type { Kernels } from '../memory/signatures.ts';
 import { stableKernelNames } from '../memory/stable-kernels.ts';
 import type { Gauge } from './gauge.ts';
 import type { WorkerReplayLog } from './record/worker-log.ts';
-import type { Control } from '../parameter-server/control.ts';
+import type { Activity, Control } from '../parameter-server/control.ts';
 import type { MeteredControl } from './meter/thread-meter.ts';
 import type { TableLock } from '../parameter-server/lock.ts';
 import { listsBytes } from '../parameter-server/row-lists.ts';
@@ -47,6 +47,8 @@ export type ActorContext = {
   readonly file?: (request: FileRequest) => void;
   /** See `callSupervisor`. */
   readonly callSupervisor?: ((request: unknown) => void) | undefined;
+  /** For a worker with its own thread, on a single host, in a run that is not recorded: see `createBlocker`. */
+  readonly blockUntil?: (activity: Activity, isReady: () => boolean) => void;
   /** For a run that is watched. */
   readonly gauge?: Gauge;
   /** In a profiled run, the mailbox calls this to report which other host it is waiting for. */

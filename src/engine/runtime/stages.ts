@@ -23,7 +23,7 @@ function checkStageCount(count: number, { workers, partitions }: ReturnType<type
 
 /** Returns a function that runs all stages of a prepared push; undefined for a program without stages. */
 export function createStagedPush(actor: ProgramActorContext, pusher: Pusher) {
-  const { program, plan, control, thread, lock, replayLog } = actor;
+  const { program, plan, control, thread, lock, replayLog, blockUntil } = actor;
   if (program.stages === undefined) return undefined;
   const setup = createSetup(plan);
   function* waitForWorkers(): Generator<Step, void> {
@@ -40,9 +40,13 @@ export function createStagedPush(actor: ProgramActorContext, pusher: Pusher) {
     const count = program.stages!(clock, setup);
     checkStageCount(count, setup);
     for (let stage = 0; stage < count; stage++) {
-      if (stage > 0) yield* waitForWorkers();
       pusher.push({ partition, clock, stage }, stage, count);
-      yield { kind: 'pushed', clock, partition };
+      const isLast = stage === count - 1;
+      if (blockUntil && !isLast) blockUntil('waitingForClocks', control.reachStageBarrier());
+      else {
+        yield { kind: 'pushed', clock, partition };
+        if (!isLast) yield* waitForWorkers();
+      }
     }
   };
 }

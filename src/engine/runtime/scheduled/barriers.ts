@@ -4,6 +4,21 @@ import type { ActorContext } from '../context.ts';
 import type { Step } from '../loop.ts';
 import type { Board } from './board.ts';
 
+const noWords: readonly number[] = [];
+
+/** See `tryBarrier`. It needs an earlier barrier of this stage: by then all workers have their work, and the same calls. */
+export function createBlockingBarrier({ control, blockUntil }: ActorContext, board: Board) {
+  const isReleased = () => board.isReleased();
+  return (): boolean => {
+    if (blockUntil === undefined || board.reached === 0) return false;
+    if (board.arrive(noWords)) {
+      board.release(noWords);
+      control.wakeWorkers(board.members);
+    } else blockUntil('waitingForWork', isReleased);
+    return true;
+  };
+}
+
 /** Barriers of the first `members` workers. */
 export function createBarriers(
   { control, thread }: ActorContext,

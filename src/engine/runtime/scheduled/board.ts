@@ -28,7 +28,6 @@ export class Board {
   readonly #u32: Uint32Array;
   readonly #first: number;
   readonly #member: number;
-  #members = 1;
   /** Index of the barrier's count of arrivals. */
   #barrier = 0;
   /** The barrier's generation when this worker last arrived. */
@@ -36,6 +35,8 @@ export class Board {
   #stamp = 0;
   #stage = 0;
   #signature = 0;
+  /** The first so many workers take part in this stage. */
+  members = 1;
   /** Number of barriers that this worker has reached in this stage. */
   reached = 0;
 
@@ -50,7 +51,7 @@ export class Board {
     this.#stage = this.#stamp === clock + 1 ? this.#stage + 1 : 0;
     this.#stamp = clock + 1;
     this.#signature = signature;
-    this.#members = members;
+    this.members = members;
     this.#barrier = this.#locateEntry(members - 1) + barrierOffset;
     this.reached = 0;
     const entry = this.#locateEntry(this.#member);
@@ -64,13 +65,13 @@ export class Board {
     this.reached += 1;
     this.#generation = Atomics.load(this.#u32, this.#barrier + 1);
     this.#writeList(this.#locateList(this.#member), words);
-    return Atomics.add(this.#u32, this.#barrier, 1) === this.#members - 1;
+    return Atomics.add(this.#u32, this.#barrier, 1) === this.members - 1;
   }
 
   /** For the worker that releases the others. @throws ERR_PROGRAM if workers have made different calls */
   haveArrived(): boolean {
-    if (Atomics.load(this.#u32, this.#barrier) < this.#members) return this.isReleased();
-    for (let worker = 0; this.reached === 1 && worker < this.#members; worker++)
+    if (Atomics.load(this.#u32, this.#barrier) < this.members) return this.isReleased();
+    for (let worker = 0; this.reached === 1 && worker < this.members; worker++)
       if (this.#compare(worker) !== 'equal') throw this.#createMismatchError(worker);
     return true;
   }
@@ -83,7 +84,7 @@ export class Board {
 
   /** Each waiting worker watches the next one, which may never arrive. @throws ERR_PROGRAM if that has made other calls */
   isReleased(): boolean {
-    const next = (this.#member + 1) % this.#members;
+    const next = (this.#member + 1) % this.members;
     // Read before the generation: a released worker is free to begin other calls.
     const differs = this.reached === 1 && this.#compare(next) === 'different';
     if (Atomics.load(this.#u32, this.#barrier + 1) !== this.#generation) return true;
@@ -94,7 +95,7 @@ export class Board {
   /** The lists that the workers have passed to `arrive`. */
   readLists(): (readonly number[])[] {
     const lists = [];
-    for (let worker = 0; worker < this.#members; worker++)
+    for (let worker = 0; worker < this.members; worker++)
       lists.push(this.#readList(this.#locateList(worker)));
     return lists;
   }

@@ -14,13 +14,14 @@ import {
 } from '../../collectives/operations.ts';
 import { allReduce, reduceScatter } from '../../collectives/reduce.ts';
 import type { Arena } from '../../memory/arena.ts';
+import { withBarrier } from '../../program/internals.ts';
 import { requireSync } from '../../program/module.ts';
 import type { BoundsChecker } from '../bounds.ts';
 import type { ActorContext } from '../context.ts';
 import type { Step } from '../loop.ts';
 import type { ExchangeRequest } from '../messages.ts';
 import { listHostWorkers } from '../plan.ts';
-import { createBarriers } from './barriers.ts';
+import { createBarriers, createBlockingBarrier } from './barriers.ts';
 import { Board } from './board.ts';
 import { createSparseCalls } from './sparse-calls.ts';
 
@@ -182,7 +183,7 @@ export function createCollectiveQueue(actor: ActorContext, bounds: BoundsChecker
   const getGroup = (members: number): Group<Step> =>
     (groups[members] ??= { ...fixed, members, ...createBarriers(actor, board, members) });
   return {
-    calls: createCalls(actor, queue),
+    calls: { ...createCalls(actor, queue), ...withBarrier(createBlockingBarrier(actor, board)) },
     isLastStage: () => queue.every(({ finish }) => finish === undefined),
     *run(step) {
       if (queue.length === 0) return void board.begin(step.clock, 0, 1);

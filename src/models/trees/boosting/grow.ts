@@ -7,6 +7,7 @@ import { mix } from '../../../base/mix.ts';
 import { createPrng } from '../../../base/prng.ts';
 import type { Range } from '../../../base/ranges.ts';
 import {
+  BARRIER,
   CONTINUE,
   DONE,
   GATHER_CANDIDATES,
@@ -15,6 +16,7 @@ import {
 } from '../../../engine/memory/bindings/trees/grower/run.ts';
 import { Grower, Split } from '../../../engine/memory/bindings/trees/grower/state.ts';
 import { viewStruct } from '../../../engine/memory/struct.ts';
+import { tryBarrier } from '../../../engine/program/internals.ts';
 import { locateWorker } from '../shards.ts';
 import { createRoundCache } from './block-rounds.ts';
 import { growerBytes, type BoostContext, type BoostWorker, type GroupContext } from './buffers.ts';
@@ -154,8 +156,11 @@ export const createSharedGrower = (context: BoostWorker) =>
     return function growFrom(round: RoundParams, first = 0): void {
       const last = Math.min(options.outputs, first + capacity.trees);
       const resume = () => {
-        let request: number;
-        while ((request = kernels.grower_run(index, budget, state)) === CONTINUE) ctx.poll();
+        let request = kernels.grower_run(index, budget, state);
+        while (request === CONTINUE || (request === BARRIER && tryBarrier(ctx))) {
+          ctx.poll();
+          request = kernels.grower_run(index, budget, state);
+        }
         exchange(request);
         if (request !== DONE) ctx.afterCollectives(resume);
         else if (last < options.outputs) ctx.afterCollectives(() => growFrom(round, last));
