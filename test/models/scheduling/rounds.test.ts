@@ -62,6 +62,7 @@ test('a pass is one round, unless its column parts are large', () => {
   const count = (mebibytes: number) =>
     listRounds(8, chooseDepth(createTopology(8), 8, mebibytes * 2 ** 20)).length;
   assert.equal([1, 5, 10].map(count), [1, 3, 8]);
+  assert.is(chooseDepth(createTopology(1), 8, 2 ** 30), 8, 'on one host no part travels');
 });
 
 test.run();

@@ -2,7 +2,7 @@
 // ring of hosts. Block (a, a + t) of stratum t must follow two blocks of stratum t − 1: that of row part a, and that of
 // row part a + 1, which had its column part. Any order that keeps this rule gives the same result.
 //
-// A round is one clock. On several hosts it covers many strata, without the scheduler: a worker waits only for the
+// A round is one clock. It may cover many strata, without the scheduler: a worker waits only for the
 // next worker's signal that a column part has arrived, and takes that part through all of its rows.
 //
 //   order of the blocks     stratum    0  1  2  3
@@ -25,9 +25,9 @@ export const maxBlocks = 256;
 /** Bytes of the column parts that may pile up on a slow host during a round. One part is always allowed. */
 const maxRoundBytes = 16 * 2 ** 20;
 
-/** Maximum number of strata in a round, if a column part in transit takes `partBytes`. */
+/** Maximum number of strata in a round, if a column part in transit takes `partBytes`. On one host none is in transit. */
 export const chooseDepth = ({ hosts }: Topology, grid: number, partBytes: number): number =>
-  hosts.length === 1 ? 1 : Math.max(1, Math.min(grid, Math.floor(maxRoundBytes / partBytes)));
+  hosts.length === 1 ? grid : Math.max(1, Math.min(grid, Math.floor(maxRoundBytes / partBytes)));
 
 /** The rounds of a pass, which visits each block once and leaves the column parts on their home hosts. */
 export const listRounds = (grid: number, depth: number): readonly Round[] =>

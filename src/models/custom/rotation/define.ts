@@ -50,8 +50,9 @@ function* runEpoch(
   const { partitions: grid } = ctx;
   const moved = tables.filter(({ axis }) => axis === 'column');
   // Shared tables are merged after each stratum, on any number of hosts.
-  const depth =
-    countCopyBytes(tables) > 0 ? 1 : chooseDepth(ctx, grid, sumBy(moved, countTableBytes) / grid);
+  // On one host, single strata let workers share blocks of uneven cost.
+  const hasBarriers = countCopyBytes(tables) > 0 || ctx.hosts.length === 1;
+  const depth = hasBarriers ? 1 : chooseDepth(ctx, grid, sumBy(moved, countTableBytes) / grid);
   const byBlock: Sums[] = [];
   for (const round of listRounds(grid, depth)) {
     const task = { phase: 'update', argument: epoch, round };
