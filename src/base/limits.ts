@@ -427,7 +427,7 @@ export const limits = {
   gateWaitMs: 20,
   /** The same for a worker that waits for work or for its mailbox. Both wake it, as a stop request does. */
   idleWaitMs: 1_000,
-  /** Steps shorter than `sharedStepNs` run on one worker. In a long run, two `workerStepNs` suffice for several. */
+  /** Two workers share a step from `sharedStepNs` on, and more once they save as much. In a long run, two `workerStepNs` suffice for several. */
   sharedStepNs: 3_000_000,
   workerStepNs: 400_000,
   /** Time that each further worker adds to a job: the main thread starts and ends them one after the other. */

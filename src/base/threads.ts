@@ -96,7 +96,8 @@ export function evenOutWorkers(workers: number, tasks: number, threads: number):
  * faster: all wait for each other at the end of a step, and each has to load the code of the run.
  */
 export function chooseWorkerCount(stepNs: number, threads: number): number {
-  return stepNs < limits.sharedStepNs ? 1 : countBusyWorkers(stepNs, threads);
+  const workers = countBusyWorkers(stepNs, threads);
+  return stepNs * (1 - 1 / workers) >= limits.sharedStepNs / 2 ? workers : 1;
 }
 
 /**

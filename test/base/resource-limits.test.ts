@@ -93,7 +93,8 @@ test('threads: the worker count grows with the cost of a step', () => {
   const { sharedStepNs } = limits;
   for (const [stepNs, workers] of [
     [0, 1],
-    [sharedStepNs - 1, 1],
+    [sharedStepNs / 2, 1],
+    [0.6 * sharedStepNs, 8],
     [sharedStepNs, 10],
     [4 * sharedStepNs, 21],
     [Infinity, 64],
@@ -101,6 +102,10 @@ test('threads: the worker count grows with the cost of a step', () => {
     assert.is(chooseWorkerCount(stepNs, 64), workers, `${stepNs} ns`);
     assert.is(chooseWorkerCount(stepNs, 1), 1, 'never more than there are threads');
   }
+  assert.equal(
+    [chooseWorkerCount(sharedStepNs - 1, 2), chooseWorkerCount(sharedStepNs, 2)],
+    [1, 2],
+  );
 });
 
 test('threads: no worker is without a task, and their shares are even', () => {
