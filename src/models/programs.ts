@@ -18,6 +18,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'dbscan-balls': async () => (await import('./dbscan/program.ts')).dbscanBalls,
   'dml': async () => (await import('./factors/dml/program.ts')).dmlProgram,
   'factorize-rows': async () => (await import('./factors/factorize/program.ts')).factorizeRows,
+  'fm-expand': async () => (await import('./factors/fm/expand.ts')).fmExpandProgram,
   'fm-predict': async () => (await import('./factors/fm/predict.ts')).fmPredict,
   'fm-sgd': async () => (await import('./factors/fm/program.ts')).fmProgram,
   'mf-predict': async () => (await import('./factors/mf/predict.ts')).mfPredict,

@@ -5,10 +5,15 @@ import { lowerBound } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachRange } from '../../../base/steps.ts';
+import { chooseWorkerCount } from '../../../base/threads.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateCleared, type Arena } from '../../../engine/memory/arena.ts';
+import type { PartitionWork, Setup } from '../../../engine/program/program.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import type { Session, Tensor } from '../../core/model.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
+import { defineTypedProgram } from '../../core/solver/typed-program.ts';
+import { runLocal } from '../../core/train/run.ts';
 import { tensorSize } from '../../store/tensors.ts';
 import { iterateWindows } from '../../store/windows.ts';
 import { exchangeRows } from './fetch-rows.ts';
@@ -60,6 +65,47 @@ function expandOnDemand(arena: Arena, tensor: Tensor, expand: Expand): Tensor {
   };
 }
 
+type Operands = Omit<Parameters<typeof callKernel<'fm_expand'>>[2], keyof Parameters<Expand>[0]>;
+
+/** The rows of a range of features go to `at`. */
+type Expansion = Range &
+  Readonly<Record<'rowBytes' | 'at', number>> & { readonly operands: Operands };
+
+/** `part` counts from the first feature of the range. */
+function expandPart(host: Pick<Session['host'], 'kernels'>, expansion: Expansion, part: Range) {
+  const { first, rowBytes, at, operands } = expansion;
+  const rows = { first: first + part.first, last: first + part.last, list: 0 };
+  callKernel(host, 'fm_expand', { ...rows, out: at + rowBytes * part.first }, operands);
+}
+
+export const fmExpandProgram = defineTypedProgram({
+  name: 'fm-expand',
+  tables: () => [],
+  clocks: () => 1,
+  buffers: (_: Setup<Expansion>) => ({}),
+  start: () => undefined,
+  push(ctx, { partition }: PartitionWork) {
+    const { first, last } = ctx.options;
+    expandPart(ctx, ctx.options, splitRange(last - first, ctx.partitions, partition));
+  },
+});
+
+/** The time to write a byte of fresh memory. */
+const byteNs = 0.5;
+
+async function expandRange(session: Session, data: Samples, options: Expansion): Promise<void> {
+  const [{ host, signal }, { first, last, rowBytes }] = [session, options];
+  const stepNs = byteNs * rowBytes * (last - first);
+  if (chooseWorkerCount(stepNs, host.threads) === 1) {
+    const expand = (from: number, to: number) =>
+      expandPart(host, options, { first: from, last: to });
+    return runCooperatively(forEachRange(last - first, rowBytes / 4, expand), signal);
+  }
+  const mark = host.arena.mark();
+  await runLocal(session, fmExpandProgram, { data, options, stepNs });
+  host.arena.release(mark);
+}
+
 /** Of a large model, each host gets a range of the features. All hosts must call this. */
 export async function expandTables(
   session: Session,
@@ -67,7 +113,7 @@ export async function expandTables(
   layout: FmLayout,
   { plan }: RunResult,
 ): Promise<readonly Tensor[]> {
-  const { host, world, signal } = session;
+  const { host, world } = session;
   const { data, options, from } = request;
   const [nComponents, outputs] = [options.nComponents, countOutputs(data)];
   const find = (name: string) => plan.tables.find((table) => table.name === name);
@@ -92,14 +138,6 @@ export async function expandTables(
     return [expandOnDemand(host.arena, embeddings, expand), intercept];
   const { rowBytes } = tensorSize(embeddings);
   const at = allocateCleared(host.arena, rowBytes * (own.last - own.first) + 16);
-  const steps = forEachRange(own.last - own.first, rowBytes / 4, (first, last) =>
-    expand({
-      first: own.first + first,
-      last: own.first + last,
-      list: 0,
-      out: at + rowBytes * first,
-    }),
-  );
-  await runCooperatively(steps, signal);
+  await expandRange(session, data, { ...own, operands, rowBytes, at });
   return [{ ...embeddings, at, ...(isSharded && { own }) }, intercept];
 }
