@@ -5,6 +5,7 @@
 //
 // This is the variance between clusters divided by the variance within them, each divided by its degrees of freedom.
 // The search tries a coarse grid first, then every number around the best grid point.
+import { upTo } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../core/model.ts';
 import type { OptionSearch } from '../core/options/options.ts';
@@ -28,13 +29,12 @@ export async function chooseClusterCount(
   const { best, scored } = await runTrial<number, Score>(session, {
     name: 'cluster-count',
     *candidates(standings) {
-      yield* coarse;
+      yield coarse;
       const index = coarseGrid.indexOf(standings.best?.candidate ?? 1);
       const [from = 2, to = maxAutoClusters] = [coarseGrid[index - 1], coarseGrid[index + 1]];
-      for (let nClusters = from; nClusters <= Math.min(to, rows - 1); nClusters++)
-        if (!coarseGrid.includes(nClusters)) yield nClusters;
+      yield upTo(Math.min(to + 1, rows)).filter((k) => k >= from && !coarseGrid.includes(k));
     },
-    independent: { candidates: coarse, data },
+    forkedData: data,
     async score(own, nClusters) {
       const inertia = await fitInertia(own, nClusters);
       const between = (totalInertia - inertia) / (nClusters - 1);

@@ -73,7 +73,7 @@ export async function findBestPassCount(
     name: 'network-epochs',
     // One training scores every number of passes.
     candidates: () => [undefined],
-    independent: { candidates: [undefined], data: trainer.split.data },
+    forkedData: trainer.split.data,
     folds,
     score: (own, _, fold) => validate(own, trainer, foldOptions[fold]!),
     combine(scores) {

@@ -4,7 +4,7 @@ import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../model.ts';
 import type { Trial as CheckpointKey } from '../model/checkpointer.ts';
 import { runCheckpointedTrial } from '../train/checkpoint-hooks.ts';
-import { canFork, mapOnForks } from '../train/forks.ts';
+import { canFork, createForkMapper } from '../train/forks.ts';
 import { hasEndedEarly } from '../train/run.ts';
 import { averageFolds, isBetter, type Score } from './winner.ts';
 
@@ -16,7 +16,9 @@ export type Standings<Candidate, Total> = {
   readonly scored: readonly Scored<Candidate, Total>[];
 };
 
-type Candidates<Candidate> = Iterable<Candidate> | AsyncIterable<Candidate>;
+/** A candidate, or a list of candidates that do not depend on each other's scores. */
+type Wave<Candidate> = Candidate | readonly Candidate[];
+type Candidates<Candidate> = Iterable<Wave<Candidate>> | AsyncIterable<Wave<Candidate>>;
 
 export type Trial<Candidate, Fold extends Score, Total extends Score = Fold> = {
   /** Its name in docs/reference/rules.md. */
@@ -24,10 +26,10 @@ export type Trial<Candidate, Fold extends Score, Total extends Score = Fold> = {
   /** In order of preference. A generator sees the standings change as it yields. */
   candidates(standings: Standings<Candidate, Total>): Candidates<Candidate>;
   /**
-   * The first candidates, if they do not depend on the standings, and the data that they are trained on. They may be scored
-   * side by side, so `score` must use no other host than that of its session.
+   * The data that the candidates are trained on, if the folds and candidates of a wave may be scored side by side. `score`
+   * must then use no other host than that of its session.
    */
-  readonly independent?: { readonly candidates: readonly Candidate[]; readonly data: Dataset };
+  readonly forkedData?: Dataset | undefined;
   /** Default 1. */
   readonly folds?: number;
   /** Trains and validates on one fold. The result is plain data; undefined if the candidate cannot be used. */
@@ -40,21 +42,26 @@ export type Trial<Candidate, Fold extends Score, Total extends Score = Fold> = {
   checkpointKey?(index: number, fold: number, candidate: Candidate): CheckpointKey;
 };
 
-/** The scores of each fold of the independent candidates, as far as forks can take them. The last one may have been cut short. */
-function scoreAhead<Candidate, Fold extends Score>(
+/** Yields each candidate, with the scores of its folds if forks can take them. The last of these may have been cut short. */
+async function* scoreAhead<Candidate, Fold extends Score>(
   session: Session,
-  trial: Pick<Trial<Candidate, Fold>, 'independent' | 'folds' | 'score'>,
+  trial: Pick<Trial<Candidate, Fold>, 'forkedData' | 'folds' | 'score'>,
+  waves: Candidates<Candidate>,
 ) {
-  const { independent, folds = 1 } = trial;
-  if (!independent || !canFork(session, independent.data)) return [];
-  const { candidates, data } = independent;
+  const { forkedData: data, folds = 1 } = trial;
   const goesOn = () => session.host.endedBy === undefined;
-  return mapOnForks(session, { data, count: candidates.length * folds, goesOn }, async (own, i) => {
-    const mark = own.host.arena.mark();
-    const score = await trial.score(own, candidates[Math.floor(i / folds)]!, i % folds);
-    own.host.arena.release(mark);
-    return { score, hasEnded: own.host.endedBy !== undefined };
-  });
+  const mapOnForks = data && canFork(session, data) && createForkMapper(session, { data, goesOn });
+  for await (const wave of waves) {
+    const candidates = (Array.isArray(wave) ? wave : [wave]) as readonly Candidate[];
+    const scoreFold = async (own: Session, i: number) => {
+      const mark = own.host.arena.mark();
+      const score = await trial.score(own, candidates[Math.floor(i / folds)]!, i % folds);
+      own.host.arena.release(mark);
+      return { score, hasEnded: own.host.endedBy !== undefined };
+    };
+    const scores = mapOnForks ? await mapOnForks(candidates.length * folds, scoreFold) : [];
+    for (const candidate of candidates) yield { candidate, ahead: scores.splice(0, folds) };
+  }
 }
 
 /** All hosts of the session must call this, and get the same scores. */
@@ -68,15 +75,18 @@ export async function runTrial<Candidate, Fold extends Score, Total extends Scor
   const scored: Scored<Candidate, Total>[] = [];
   const standings = { best: undefined as Scored<Candidate, Total> | undefined, scored };
   let [index, hasEnded] = [0, false];
-  const ahead = await scoreAhead(session, trial);
-  for await (const candidate of trial.candidates(standings)) {
+  for await (const { candidate, ahead } of scoreAhead(
+    session,
+    trial,
+    trial.candidates(standings),
+  )) {
     const scores: Fold[] = [];
     for (let fold = 0; fold < folds && scores.length === fold && !hasEnded; fold++) {
       const mark = arena.mark();
       const key = trial.checkpointKey?.(index, fold, candidate) ?? {
         name: `${name} ${index} fold ${fold}`,
       };
-      const known = ahead[index * folds + fold];
+      const known = ahead[fold];
       const score = known
         ? known.score
         : await runCheckpointedTrial(session, key, (own) => trial.score(own, candidate, fold));

@@ -4,7 +4,7 @@ import { withTarget } from '../../../engine/dataset/targets.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { averageMetrics } from '../../metrics/compare.ts';
 import { selectTargetSettings } from '../settings/settings.ts';
-import { mapOnForks } from './forks.ts';
+import { createForkMapper } from './forks.ts';
 import { takeTensors } from './keep-tensors.ts';
 import { columnMetadata } from '../define.ts';
 import { listFittedTensors, type FitResult } from './fit-result.ts';
@@ -61,7 +61,7 @@ export async function fitEachTarget(
   definition: Definition,
 ): Promise<FitResult> {
   const { data } = request;
-  const fitted = await mapOnForks(session, { data, count: data.targets!.length }, (own, index) =>
+  const fitted = await createForkMapper(session, { data })(data.targets!.length, (own, index) =>
     fitTarget(own, request, definition, index),
   );
   return mergeResults(

@@ -103,27 +103,29 @@ export const canFork = ({ host, checkpointer }: Session, data: Dataset): boolean
 
 type Trainings = {
   readonly data: Dataset;
-  readonly count: number;
   /** No further training starts once this is false. */
   readonly goesOn?: () => boolean;
 };
 
-/** Calls `train` for 0 … count − 1. Each call must leave the memory as it was. @throws the first error, as a loop would */
-export async function mapOnForks<T>(
-  session: Session,
-  { data, count, goesOn = () => true }: Trainings,
-  train: Train<T>,
-): Promise<T[]> {
-  const results: T[] = [];
-  for (const index of upTo(count)) {
-    const { result, cost } = await measureCost(session, (own) => train(own, index));
-    results.push(result);
-    if (!goesOn()) break;
-    const indices = upTo(count).slice(index + 1);
-    const warm = { ...cost, ms: cost.ms - (index === 0 ? coldStartMs : 0) };
-    const lanes = canFork(session, data) ? countLanes(session, warm, indices.length) : 1;
-    if (lanes > 1)
-      return [...results, ...(await trainOnForks(session, { indices, lanes, goesOn }, train))];
-  }
-  return results;
+/**
+ * Returns a function that calls `train` for 0 … count − 1, and throws the first error, as a loop would. Each call must
+ * leave the memory as it was. The trainings of one list show what those of the next will cost.
+ */
+export function createForkMapper(session: Session, { data, goesOn = () => true }: Trainings) {
+  let known: Cost | undefined;
+  return async <T>(count: number, train: Train<T>): Promise<T[]> => {
+    const results: T[] = [];
+    for (const index of upTo(count)) {
+      const indices = upTo(count).slice(index);
+      const lanes =
+        known && canFork(session, data) ? countLanes(session, known, indices.length) : 1;
+      if (lanes > 1)
+        return [...results, ...(await trainOnForks(session, { indices, lanes, goesOn }, train))];
+      const { result, cost } = await measureCost(session, (own) => train(own, index));
+      results.push(result);
+      known = { ...cost, ms: cost.ms - (known ? 0 : coldStartMs) };
+      if (!goesOn()) break;
+    }
+    return results;
+  };
 }

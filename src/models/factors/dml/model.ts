@@ -369,6 +369,7 @@ async function chooseBlend(session: Session, request: Request, settings: MapSett
     name: 'dml-blend',
     // One training scores every blend.
     candidates: () => [undefined],
+    forkedData: data,
     folds: folds.length,
     score: (own, _, fold) => validateFold(own, request, settings, folds[fold]!),
     combine(scores) {

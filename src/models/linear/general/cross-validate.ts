@@ -66,8 +66,8 @@ export async function crossValidate(
   const candidates = listLambdaRatios(options);
   const { best, scored } = await runTrial(session, {
     name: 'lambda-path',
-    candidates: () => candidates,
-    independent: { candidates, data },
+    candidates: () => [candidates],
+    forkedData: data,
     folds: splits.length,
     score(own, alphaRatio: number, fold): Promise<Score> {
       const split = splits[fold]!;

@@ -76,8 +76,8 @@ async function chooseTopicCount(
   const candidates = [...new Set(candidateTopicCounts.map((count) => Math.min(count, limit)))];
   const { best, scored } = await runTrial<number, Score>(session, {
     name: 'topic-count',
-    candidates: () => candidates,
-    independent: { candidates, data },
+    candidates: () => [candidates],
+    forkedData: data,
     async score(own, nComponents) {
       const trial = { ...withTopics(nComponents), maxIter: Math.ceil(trialPassShare * maxIter) };
       const trained = { model: 'lda', ...(await trainTopics(own, trial)) };

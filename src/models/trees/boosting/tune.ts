@@ -99,6 +99,8 @@ export async function tuneTrees(session: Session, request: BoostRequest, tuning:
       for (const change of proposeChanges(tuning, overfits))
         yield { ...standings.best!.candidate, ...change };
     },
+    // An encoder and a user's code belong to the session's own host.
+    forkedData: (table.encoder ?? table.code) ? undefined : table.data,
     folds,
     async score(own, shape, fold) {
       const trees = { ...configureTrees(table, loss, { ...usual, ...shape }), ...limits };
