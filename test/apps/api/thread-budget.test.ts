@@ -126,6 +126,55 @@ test('crossValidate: folds run side by side, with the same scores; a scorer sees
   assert.equal([seen.mostWorkers, seen.hosts.size], [2, 2], 'the predictions reuse a host');
 });
 
+test('crossValidate: row objects are converted once, and give the models of separate conversions', async () => {
+  const oddCells = [undefined, '', '[1, 2]', 7, new Date(0), { a: 1 }, 'city 3'];
+  for (const [seed, odd] of oddCells.entries()) {
+    const { below, uniform: draw } = createPrng(seed);
+    const rows = upTo(90).map((i) => ({
+      size: below(9) === 0 ? null : draw(),
+      city: i === 50 ? odd : below(9) === 0 ? null : `city ${below(3 + (i >> 4))}`,
+      isNew: below(9) === 0 ? undefined : below(2) === 0,
+      label: [below(2) === 0, below(2), `class ${below(3)}`][seed % 3]!,
+    }));
+    const estimator = new P.LogisticRegression({ C: 1, threads: 1 });
+    const options = { cv: 3, returnEstimator: true, returnIndices: true };
+    const { estimator: models, indices } = await P.crossValidate(estimator, rows, 'label', options);
+    const regular = rows.filter((_, i) => i !== 50);
+    for (const [fold, model] of models!.entries()) {
+      const train = indices!.train[fold]!.map((i) => rows[i]!);
+      const alone = await estimator.fit(train, 'label');
+      assert.equal(model.classes, alone.classes);
+      assert.equal(await model.predictProba(regular), await alone.predictProba(regular), `${seed}`);
+    }
+  }
+  let reads = 0;
+  const counted = X.map(([a = 0], i) => ({
+    get a() {
+      reads += 1;
+      return a;
+    },
+    label: y[i]!,
+  }));
+  const cv = upTo(6).map((fold) => [upTo(100), [100 + fold, 110 + fold]] as const);
+  await P.crossValidate(new P.Ridge(), counted, 'label', { cv });
+  assert.ok(reads < 2 * counted.length, `${reads} reads`);
+});
+
+test('fm: threads write the rows of a wide model, as the main thread does', async () => {
+  const [rows, columns] = [200, 300_000];
+  const index = Int32Array.from(upTo(3 * rows), (i) => (i % 3) * 100_000 + ((i * 4999) % 100_000));
+  const [rowStart, value] = [Int32Array.from(upTo(rows + 1), (i) => 3 * i), index.map(() => 1)];
+  const wide = { columns, rowStart, index, value: Float32Array.from(value) };
+  const predict = async (threads: number) => {
+    const options = { threads, maxIter: 2, nComponents: 8, consistency: 'bsp' } as const;
+    const model = await new P.FMRegressor(options).fit(wide, upTo(rows));
+    return model.predict(wide);
+  };
+  const alone = await predict(1);
+  assert.ok(new Set(alone).size > rows / 2);
+  assert.equal(await predict(2), alone);
+});
+
 test('a stack in a cross-validation stays within its threads, with the same predictions', async () => {
   const wide = drawMatrix(1200, 90);
   const labels = wide.map(([a = 0, b = 0]) => a - b);
@@ -158,6 +207,7 @@ test('targets: once one has taken long, the others run on forks, and give the sa
 
 const trials = {
   kmeans: (options: object) => new P.KMeans({ nClusters: 'auto', ...options }).fit(X),
+  boosting: (options: object) => new P.GradientBoostingRegressor(options).fit(X, y),
   network: (options: object) => new P.MLPRegressor({ hiddenLayerSizes: [4], ...options }).fit(X, y),
 };
 

@@ -30,6 +30,7 @@ import { findsCopies, splitKeys, toSplitterOptions, type SplitRules } from './sp
 import { isNumberArray } from '../inputs/caller-arrays.ts';
 import { markCaptured } from '../inputs/capture-input.ts';
 import { choosePositiveClass } from '../../../models/metrics/positive-class.ts';
+import { createPartRegistry } from '../tables/converted-rows.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import {
@@ -271,13 +272,13 @@ export function* createFolds(
   });
   const values = yield* readRowValues(X, all);
   const attributes = { rows: countRows(X), labels, ...values };
-  const splits = yield* createSplits({ X, y, estimator, columns }, attributes, {
-    ...options,
-    keepsRows,
-  });
+  const rules = { ...options, keepsRows };
+  const splits = yield* createSplits({ X, y, estimator, columns }, attributes, rules);
+  const registerPart = createPartRegistry(splits.length > 1 ? features : []);
   function* select(fold: number, side: keyof Split, source: RowMetadata, isPrivate = false) {
     const rows = { X: features, y, metadata: source };
     const part = yield* selectPart(rows, splits[fold]![side], isPrivate);
+    if (isPrivate) yield* registerPart(part.X, splits[fold]![side]);
     const sampleWeight = splits[fold]!.counts?.[side];
     return sampleWeight ? { ...part, metadata: { ...part.metadata, sampleWeight } } : part;
   }

@@ -9,6 +9,7 @@ import { createBatchStore, type Column, type ColumnTable } from '../../../data/l
 import { createPacer, forEachInTurn, type Pending } from '../hosts/slices.ts';
 import { BatchBuilder } from './batch-builder.ts';
 import type { ColumnChunk } from './chunk.ts';
+import { findConvertedRows } from './converted-rows.ts';
 import type { FieldRules, FieldSelection } from './field-selection.ts';
 import { isStream, openList, visitChunkRows, visitTable } from './sources.ts';
 import { checkRowCount, type RowValues } from '../inputs/row-values.ts';
@@ -201,23 +202,29 @@ class Collector {
     const width = typed.reduce((sum, column) => sum + (column.width ?? 1), 0);
     const untyped = used.filter(({ slice }) => slice === undefined);
     const typedLabels = typed.filter(({ distinct }) => distinct !== undefined);
+    // Without cells for the builder, a step takes a whole batch.
+    const isTyped = untyped.length === 0 && this.beside.length === 0;
+    const stride = isTyped ? Math.ceil(countBatchCells(width) / (width + 1)) : 1;
     let first = 0;
-    return forEachInTurn(rows, (row) => {
+    return forEachInTurn(Math.ceil(rows / stride), (step) => {
+      const [start, last] = [step * stride, Math.min(rows, (step + 1) * stride)];
       // The first row also fixes the order of the columns.
-      for (const { field, read, slice } of row === 0 ? used : untyped) {
-        if (slice === undefined) builder.putValue(field, read(row));
+      for (const { field, read, slice } of step === 0 ? used : untyped) {
+        if (slice === undefined) builder.putValue(field, read(start));
         else builder.declareColumn(field.name);
       }
-      for (const { distinct, read } of typedLabels) noteLabel(distinct!, read(row) as Cell);
+      for (const { distinct, read } of typedLabels)
+        for (let row = start; row < last; row++) noteLabel(distinct!, read(row) as Cell);
+      builder.rows += last - start - 1;
       const cells = this.#endRow(width);
-      if (cells < countBatchCells(builder.width + width) && row < rows - 1)
+      if (!isTyped && cells < countBatchCells(builder.width + width) && last < rows)
         return this.#paceTo(cells);
       const columns = typed.map(({ field, slice }): NamedColumn => [
         field.name,
-        slice!(first, row + 1, this.#options.rules.isExact),
+        slice!(first, last, this.#options.rules.isExact),
       ]);
-      first = row + 1;
-      return this.flush(columns);
+      first = last;
+      return this.flush(columns) ?? (isTyped && last < rows ? this.#pace(cells) : undefined);
     });
   }
 }
@@ -244,7 +251,10 @@ export async function collectTable(
   const collector = new Collector(X, options, taken);
   const { builder, beside, store } = collector;
   try {
-    await visitTable(X, collector, { signal, isRead: selection.isRead });
+    const converted = options.check ? undefined : findConvertedRows(X);
+    await (converted
+      ? collector.addChunk(converted)
+      : visitTable(X, collector, { signal, isRead: selection.isRead }));
     await collector.flush();
     const fields = builder.listNames();
     const spelled = targets.map((name) => findColumnName(fields, name) ?? name);
