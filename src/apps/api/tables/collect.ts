@@ -1,11 +1,15 @@
 // Copies a table in any form (sources.ts) into a store of typed batches, from which the readers load it.
 import { configError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { countBatchCells } from '../../../data/columns/batch.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import { invalidCellError, isCell, isList, toCell } from '../../../data/cells/values.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
-import { createBatchStore, type Column, type ColumnTable } from '../../../data/load-samples.ts';
+import {
+  countBatchCells,
+  createBatchStore,
+  type Column,
+  type ColumnTable,
+} from '../../../data/load-samples.ts';
 import { createPacer, forEachInTurn, type Pending } from '../hosts/slices.ts';
 import { BatchBuilder } from './batch-builder.ts';
 import type { ColumnChunk } from './chunk.ts';
