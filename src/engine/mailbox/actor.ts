@@ -61,7 +61,7 @@ export type MailboxActor = Actor<MailboxSummary> & {
     bytes: Uint8Array,
     receivers?: GatherOptions,
   ): Promise<Outcome<readonly Uint8Array[]>>;
-  /** The round trip to the previous rank. Together, these links cross every border between two sites. */
+  /** The round trip to the next rank. Together, these links cross every border between two sites. */
   measureLink(): Promise<Outcome<number>>;
   /** See World.ping. */
   ping(rank: number): Promise<Outcome<number>>;
@@ -139,7 +139,7 @@ export function createMailboxActor(boot: Boot, transfer: Transfer): MailboxActor
     measureLink: () =>
       toOutcome(() => {
         const { mesh, link } = requireJoined();
-        return measureRoundTrip(() => link.ping(mesh.rank - 1));
+        return measureRoundTrip(() => link.ping(mesh.rank + 1));
       }),
     ping: (rank) => toOutcome(() => timeProbe(() => requireJoined().link.ping(rank))),
     read: (file, from, bytes) => toOutcome(() => requireJoined().link.read(file, from, bytes)),

@@ -15,11 +15,17 @@ export async function measureRoundTrip(ping: () => Promise<unknown>): Promise<nu
   let fastestMs = Infinity;
   const probe = () => timeProbe(ping).then((ms) => void (fastestMs = Math.min(fastestMs, ms)));
   const probes: Promise<void>[] = [];
+  let lastStartMs = 0;
   while (probes.length < limits.pingsMax && fastestMs > fastLink.roundTripMs) {
+    lastStartMs = performance.now();
     // A lost host fails the next gather, with a better message.
     probes.push(probe().catch(() => undefined));
     await sleep(1);
   }
-  if (fastestMs > fastLink.roundTripMs) await Promise.all(probes);
-  return Number.isFinite(fastestMs) ? fastestMs : 0;
+  await Promise.race(probes);
+  if (fastestMs === Infinity) return 0;
+  // Later answers cannot be the fastest. They may take another trip: a new TCP connection sends only ten packets in its first.
+  const remainingMs = lastStartMs + fastestMs - performance.now();
+  if (fastestMs > fastLink.roundTripMs && remainingMs > 0) await sleep(remainingMs);
+  return fastestMs;
 }

@@ -60,7 +60,9 @@ export class Membership {
     };
     // A host that is still connecting would answer probes late.
     await callbacks.met?.(world);
-    const roundTripMs = mesh.rank > 0 ? await this.#call((actor) => actor.measureLink()) : 0;
+    // Rank 0 finishes that gather first, and leads the next steps. So it measures, and the last rank does not.
+    const isLast = mesh.rank === mesh.size - 1;
+    const roundTripMs = isLast ? 0 : await this.#call((actor) => actor.measureLink());
     const platform = `${process.arch} ${process.versions.v8} ${variant}`;
     const placements = await collective(world, 'cores', (comm) =>
       comm.allGather({
@@ -71,7 +73,9 @@ export class Membership {
       }),
     );
     const isCrowded = sharesCores(placements);
-    const measured = placements.slice(Number(mesh.size > 1)).map((host) => host.roundTripMs);
+    const measured = placements
+      .slice(0, Math.max(1, mesh.size - 1))
+      .map((host) => host.roundTripMs);
     return {
       ...world,
       // Hosts that compete for cores mostly measure their wait for one.

@@ -1,11 +1,15 @@
 // Runs of two hosts whose only connection is slow and uneven, over real sockets: delay and jitter change the times
 // of packets, never the final tables.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
+import { measureRoundTrip } from '../../../src/engine/mailbox/ping.ts';
 import type { Consistency } from '../../../src/engine/parameter-server/freshness.ts';
+import { joinMesh } from '../../../src/engine/transport/tcp/mesh.ts';
 import { importProgram, request } from '../../helpers/hosts.ts';
 import { withNewCluster } from '../../helpers/joined-hosts.ts';
+import { base, startZero, watch } from '../../helpers/meshes.ts';
 import { startSlowProxy, type SlowProxy } from '../../helpers/slow-proxy.ts';
 import { rows, type CountingOptions } from '../../programs/counting-program.ts';
 
@@ -57,5 +61,28 @@ for (const [consistency, staleness] of [
     }
   });
 }
+
+test('measuring a link does not wait for probes that can no longer be the fastest', async () => {
+  const [roundTripMs, lateMs] = [50, 5000];
+  let probes = 0;
+  const ping = () => (probes++ < 10 ? sleep(roundTripMs) : sleep(lateMs, 0, { ref: false }));
+  const startMs = performance.now();
+  assert.ok((await measureRoundTrip(ping)) > 0.9 * roundTripMs);
+  assert.ok(performance.now() - startMs < lateMs);
+  assert.is(await measureRoundTrip(() => Promise.reject(new Error('lost'))), 0);
+});
+
+test('a host can send as soon as rank 0 has welcomed it', async () => {
+  const options = { size: 2, secret: undefined, insecure: true };
+  const zero = await startZero(options);
+  const mesh = await joinMesh({ ...base, ...options, rank: 1, port: zero.port });
+  const payload = new Uint8Array(5000);
+  mesh.send(0, { header: {}, payload });
+  // Frames are written in a microtask, so no answer can have come meanwhile.
+  await Promise.resolve();
+  const { bytesSent } = mesh.statistics()[0]!;
+  await Promise.all([mesh, await zero.mesh].map((each) => watch(each).mesh.close()));
+  assert.ok(bytesSent > payload.length, `${bytesSent}`);
+});
 
 test.run();

@@ -17,7 +17,7 @@ import { Rendezvous, type Join, type HostInfo } from '../rendezvous.ts';
 import { sessionDefaults, type SessionConfig } from '../session-types.ts';
 import type { Connection } from './connection.ts';
 import { Listener, type ListenAddress } from './listener.ts';
-import { dial, type DialResult, type Caller } from './handshake.ts';
+import { dial, type DialFailure, type DialResult, type Caller } from './handshake.ts';
 import { formatDialled, suggestRankZeroRemedy } from './join-faults.ts';
 import { Peer } from './peer.ts';
 import { ThrottledLog } from './throttled-log.ts';
@@ -104,8 +104,9 @@ export async function joinMesh(options: MeshOptions): Promise<Mesh> {
   const context = { options, key, self, acceptor, throttledLog: new ThrottledLog(log) };
   try {
     if (size === 1) return new TcpMesh(context, { members: [self], connections: [] });
-    const joined = await (rank === 0 ? awaitPeers(context) : joinRankZero(context));
-    if (joined !== 'needsAllInterfaces') return await new TcpMesh(context, joined).awaitLinks();
+    const mesh =
+      rank === 0 ? new TcpMesh(context, await awaitPeers(context)) : await joinRankZero(context);
+    if (mesh !== 'needsAllInterfaces') return await mesh.awaitLinks();
   } catch (error) {
     acceptor?.close();
     throw error;
@@ -177,14 +178,16 @@ function awaitPeers({ options, self, acceptor, throttledLog }: JoinContext): Pro
 }
 
 /** Ranks above 0: connect to rank 0, and retry until it sends a welcome. */
-async function joinRankZero({
-  options,
-  key,
-  self,
-  acceptor,
-  throttledLog,
-}: JoinContext): Promise<JoinedHosts | 'needsAllInterfaces'> {
+async function joinRankZero(context: JoinContext): Promise<TcpMesh | 'needsAllInterfaces'> {
+  const { options, key, self, acceptor, throttledLog } = context;
   const { host, port, joinTimeoutMs = limits.joinTimeoutMs } = options;
+  // Called while the welcome is being read: the session's first frame follows in the same chunk, and asking again costs a round trip.
+  const openMesh = (result: DialResult) => {
+    if (result.kind === 'failed') return result;
+    // Keep the address at which rank 0 was reached, not the one that it reports.
+    const members = result.members.map((m) => (m.rank === 0 ? { ...m, host, port } : m));
+    return new TcpMesh(context, { members, connections: [result.connection] });
+  };
   const beganMs = nowMs();
   const deadlineMs = beganMs + joinTimeoutMs;
   const timer = setInterval(() => acceptor?.tick(), limits.sessionTickMs);
@@ -195,12 +198,10 @@ async function joinRankZero({
       // Even the last attempt has time for an answer: a timeout would hide why rank 0 refuses.
       const welcomeMs = Math.max(limits.reconnectMaxMs, deadlineMs - nowMs());
       const target = { host, port, rank: 0, key, self, welcomeMs };
-      const result = await new Promise<DialResult>((resolve) => void dial(target, resolve));
-      if (result.kind === 'welcome') {
-        // Keep the address at which rank 0 was reached, not the one that it reports.
-        const members = result.members.map((m) => (m.rank === 0 ? { ...m, host, port } : m));
-        return { members, connections: [result.connection] };
-      }
+      const result = await new Promise<TcpMesh | DialFailure>(
+        (resolve) => void dial(target, (dialled) => resolve(openMesh(dialled))),
+      );
+      if (result instanceof TcpMesh) return result;
       if (result.needsAllInterfaces && self.host !== '') return 'needsAllInterfaces';
       hasAnswered ||= result.hasAnswered;
       const address = formatDialled(target, result.resolved);
