@@ -26,7 +26,7 @@ import { createServerNode, type NodeTuning } from './create-node.ts';
 import { Outbox } from './outbox.ts';
 import { createClockPacer } from './pacer.ts';
 import { ReplicaNode } from './replica-node.ts';
-import { createReportJoiner } from './report-sums.ts';
+import { openSummedBuffer } from './report-sums.ts';
 import { ScheduleRouter } from './schedule-router.ts';
 import type { ClockStatus } from './clock-status.ts';
 
@@ -177,7 +177,7 @@ function createRouterParticipant(
           outgoing: openOutgoing<SchedulerMessage>(plan.scheduler, schedulerThread),
         }
       : undefined,
-    joinReports: createReportJoiner(actor, cluster.rank),
+    summed: openSummedBuffer(actor),
     raiseSignal: (thread) => raiseSignal(actor, thread),
     wakeWorker: wake,
     wakeScheduler: () => wake(schedulerThread),

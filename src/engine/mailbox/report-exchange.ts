@@ -15,9 +15,11 @@ import {
 } from '../runtime/scheduled/batches.ts';
 import type { Packet } from '../transport/network.ts';
 import type { Awaited } from './report-collector.ts';
+import { absorbSums, attachSums, type SummedBuffer } from './report-sums.ts';
 
 type ExchangePorts = {
   readonly cluster: Pick<ClusterPlan, 'rank' | 'size' | 'hosts' | 'firstWorker'>;
+  readonly summed: SummedBuffer;
   send(to: number, batch: ReportBatch): void;
   /** Passes reports to this host's scheduler. */
   deliver(batches: readonly ReportBatch[]): void;
@@ -34,6 +36,10 @@ export class ReportExchange {
   /** The reports of this host, and the number of its workers that have not finished the clock. */
   #own: ReportBatch[] = [];
   #unfinished = 0;
+  /** Reports of other hosts. Their sums may be added only when this host has sent its own. */
+  readonly #remote: ReportBatch[] = [];
+  /** What the scheduler has left in the summed buffer. All hosts have it, so it is set aside during a clock. */
+  #earlierSums: Uint8Array = new Uint8Array(0);
 
   constructor(ports: ExchangePorts) {
     this.#ports = ports;
@@ -46,6 +52,7 @@ export class ReportExchange {
     if (order.clock === this.#order?.clock && order.first > 0) return;
     const [{ rank, hosts }, { active }] = [this.#ports.cluster, order];
     this.#order = order;
+    this.#earlierSums = this.#ports.summed.take();
     this.#missing = hosts.map(({ first, last }, host) =>
       active === undefined ? last - first : host === rank ? active : 0,
     );
@@ -70,10 +77,15 @@ export class ReportExchange {
     this.#own.push(toReportBatch(active === undefined ? worker : worker - firstWorker, report, []));
     if (--this.#missing[rank]! > 0) return;
     this.#own = [...joinReports(this.#own.sort((a, b) => a.first - b.first))];
+    const { summed } = this.#ports;
+    const sums = summed.take();
+    for (const terms of [this.#earlierSums, sums]) summed.add(terms);
     if (active !== undefined) return;
     this.#own = this.#own.map((batch) => ({ ...batch, digest, requests }));
+    const sent = attachSums(this.#own, sums);
     for (let to = 0; to < size; to++)
-      if (to !== rank) for (const batch of this.#own) this.#ports.send(to, batch);
+      if (to !== rank) for (const batch of sent) this.#ports.send(to, batch);
+    this.#deliverRemote();
   }
 
   /** A worker has the results of its last collectives, which the scheduler may read. */
@@ -83,7 +95,13 @@ export class ReportExchange {
 
   addRemote(from: number, batch: ReportBatch): void {
     this.#missing[from]! -= batch.sizes.length;
-    this.#ports.deliver([batch]);
+    this.#remote.push(batch);
+    if (this.#missing[this.#ports.cluster.rank] === 0) this.#deliverRemote();
+  }
+
+  #deliverRemote(): void {
+    const { summed } = this.#ports;
+    this.#ports.deliver(this.#remote.splice(0).map((batch) => absorbSums(summed, batch)));
   }
 
   *listAwaited(): Generator<Awaited, void> {

@@ -1,37 +1,56 @@
-// Sums a program's `summedBuffer` on the way up the control tree. When a clock is complete on a host, it adds its children's
-// sums to its own buffer, and passes the result on, behind the values of its last batch of reports. Trailing zeros are not sent.
+// Sums a program's `summedBuffer` over the hosts. Sums travel behind the values of a host's last batch of reports, without trailing zeros.
+// In the control tree, a host adds its children's sums to its own buffer, and passes the result on. If every host has a scheduler,
+// each sends what its pushes have added to all others (report-exchange.ts).
 import { assert } from '../../base/assert.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { sumBy } from '../../base/lists.ts';
 import type { ActorContext } from '../runtime/context.ts';
 import { joinReports, type ReportBatch } from '../runtime/scheduled/batches.ts';
 
-/** Takes all batches of a clock, in the order of the workers, and returns the messages that pass them on. */
-export type ReportJoiner = (batches: readonly ReportBatch[]) => readonly ReportBatch[];
+/** Only for use between two clocks' pushes. A run without a pipeline has no others. */
+export type SummedBuffer = {
+  /** Returns the sums, and clears the buffer. */
+  take(): Uint8Array;
+  add(sums: Uint8Array): void;
+};
 
-/** Nothing else uses the buffer meanwhile: the host's pushes have ended, and a run without a pipeline has no others. */
-export function createReportJoiner(
-  { arena, kernels, plan }: ActorContext,
-  rank: number,
-): ReportJoiner {
-  if (plan.summed === undefined) return joinReports;
+export const noSummedBuffer: SummedBuffer = { take: () => new Uint8Array(0), add: () => undefined };
+
+export function openSummedBuffer({ arena, kernels, plan }: ActorContext): SummedBuffer {
+  if (plan.summed === undefined) return noSummedBuffer;
   const { at, length, staging } = plan.summed;
-  const addSums = (batch: ReportBatch): ReportBatch => {
-    const end = sumBy(batch.sizes);
-    const sums = batch.values.subarray(end);
-    if (sums.length === 0) return batch;
-    assert(sums.length <= 4 * length, 'hosts of a run have the same summed buffer');
-    arena.u8.set(sums, staging);
-    kernels.i32_add(sums.length / 4, staging, at);
-    return { ...batch, values: batch.values.subarray(0, end) };
+  return {
+    take() {
+      const used =
+        arena.i32.subarray(at / 4, at / 4 + length).findLastIndex((sum) => sum !== 0) + 1;
+      const sums = arena.u8.slice(at, at + 4 * used);
+      arena.wipe(at, 4 * used);
+      return sums;
+    },
+    add(sums) {
+      assert(sums.length <= 4 * length, 'hosts of a run have the same summed buffer');
+      arena.u8.set(sums, staging);
+      kernels.i32_add(sums.length / 4, staging, at);
+    },
   };
-  return (batches) => {
-    const joined = joinReports(batches.map(addSums));
-    if (rank === 0) return joined;
-    const used = arena.i32.subarray(at / 4, at / 4 + length).findLastIndex((sum) => sum !== 0) + 1;
-    const last = joined.at(-1)!;
-    const values = concatArrays([last.values, arena.u8.subarray(at, at + 4 * used)], Uint8Array);
-    arena.wipe(at, 4 * used);
-    return joined.with(-1, { ...last, values });
-  };
+}
+
+export function attachSums(batches: readonly ReportBatch[], sums: Uint8Array) {
+  if (sums.length === 0) return batches;
+  const last = batches.at(-1)!;
+  return batches.with(-1, { ...last, values: concatArrays([last.values, sums], Uint8Array) });
+}
+
+/** Adds the sums of a batch to `buffer`, and returns the batch without them. */
+export function absorbSums(buffer: SummedBuffer, batch: ReportBatch): ReportBatch {
+  const end = sumBy(batch.sizes);
+  if (end === batch.values.length) return batch;
+  buffer.add(batch.values.subarray(end));
+  return { ...batch, values: batch.values.subarray(0, end) };
+}
+
+/** Takes all batches of a subtree, in the order of the workers, and returns the messages that pass them on. */
+export function joinSubtree(buffer: SummedBuffer, batches: readonly ReportBatch[], rank: number) {
+  const joined = joinReports(batches.map((batch) => absorbSums(buffer, batch)));
+  return rank === 0 ? joined : attachSums(joined, buffer.take());
 }

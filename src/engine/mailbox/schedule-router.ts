@@ -30,7 +30,7 @@ import { OrderRelay } from './order-relay.ts';
 import type { Outbox } from './outbox.ts';
 import { ReportCollector } from './report-collector.ts';
 import { ReportExchange } from './report-exchange.ts';
-import type { ReportJoiner } from './report-sums.ts';
+import { joinSubtree, type SummedBuffer } from './report-sums.ts';
 import { readPacket, splitIntoPackets, storePacket, type SharedMemory } from './shared-ranges.ts';
 import type { ClockStatus } from './clock-status.ts';
 
@@ -46,7 +46,7 @@ type RouterPorts = SharedMemory & {
   readonly scheduler:
     | { readonly inbox: Sender<ReportBatch>; readonly outgoing: Receiver<SchedulerMessage> }
     | undefined;
-  readonly joinReports: ReportJoiner;
+  readonly summed: SummedBuffer;
   /** `thread`: the index of a worker on this host. */
   raiseSignal(thread: number): void;
   wakeWorker(thread: number): void;
@@ -106,10 +106,11 @@ export class ScheduleRouter {
     this.#collector = new ReportCollector(node, {
       cluster,
       flush: (to, clock) => this.#send(to, { kind: 'flush', clock }),
-      complete: (batches) => this.#queueReports(ports.joinReports(batches)),
+      complete: (batches) => this.#queueReports(joinSubtree(ports.summed, batches, cluster.rank)),
     });
     const peerPorts = {
       cluster,
+      summed: ports.summed,
       send: links.send,
       deliver: this.#queueReports.bind(this),
       replay: this.packet.bind(this),

@@ -25,7 +25,7 @@ const replicableKey = Symbol.for('perpetuum.replicable');
 
 /**
  * Declares that every host can run a copy of the schedule. The program has no tables and no pipeline,
- * and its schedule reads only what all hosts have: the options, the replies, and the bytes that pushes have shared or all-reduced.
+ * and its schedule reads only what all hosts have: the options, the replies, and the bytes that pushes have shared, summed or all-reduced.
  * A clock with work for fewer than all workers computes only on such bytes, and every host repeats it on its own first workers.
  */
 export const withReplicableSchedule = (isReplicable: (setup: never) => boolean): object => ({

@@ -13,6 +13,7 @@ import {
 import { upTo } from '../../../src/base/lists.ts';
 import { limits } from '../../../src/base/limits.ts';
 import type { RouterMessage, RouterMessageBody } from '../../../src/engine/mailbox/messages.ts';
+import { noSummedBuffer } from '../../../src/engine/mailbox/report-sums.ts';
 import { ScheduleRouter } from '../../../src/engine/mailbox/schedule-router.ts';
 import type {
   Assignment,
@@ -76,7 +77,7 @@ function open(rank: number, size = 3, waitForLock = (_memory: Uint8Array) => {},
       dropPiece: (space) => void moved.push(`${space} leaves after ${sent.length} packets`),
     },
     tables: [{ rowBytes }],
-    joinReports,
+    summed: noSummedBuffer,
     raiseSignal: () => undefined,
     workers: messages.map((list, worker) => ({
       messages: { take: () => list.shift() },

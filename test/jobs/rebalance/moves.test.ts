@@ -171,7 +171,9 @@ function trainReplicated(line: string) {
   return withHosts((hosts) => trainOn(hosts, line), [2, 1]);
 }
 
-for (const line of some([lines[5]!, lines[0]!, lines[1]!, lines[3]!, lines[10]!], 1)) {
+const replicable = [5, 0, 1, 3, 8, 9, 10].map((i) => lines[i]!);
+
+for (const line of some(replicable, 1)) {
   test(`copies of a schedule save and pause together: ${line.replace(/\/\S*\//g, '')}`, async () => {
     const still = await train(`${line} ${exact} --no-rebalance`);
     const checkpoint = `--checkpoint ${classes}.copies --checkpoint-interval 0.01s`;
@@ -181,28 +183,40 @@ for (const line of some([lines[5]!, lines[0]!, lines[1]!, lines[3]!, lines[10]!]
   });
 }
 
-test('copies of a schedule end together, with a checkpoint, when any host is asked to', async () => {
-  const line = `boosting ${classes} --n-estimators 40 --no-early-stopping --max-depth 2 ${exact} --no-rebalance`;
-  const saving = `${line} --checkpoint ${classes}.ended --checkpoint-interval 1h`;
-  const whole = await train(line);
-  link.delayMs = 2;
-  const stopped = await withNewCluster(
-    [1, 1],
-    (hosts) => {
-      const onProgress = (iteration: number) => iteration === 2 && hosts[1]!.endEarly('SIGTERM');
-      return trainOn(hosts, saving, moveTwice, undefined, onProgress);
-    },
-    openProxy,
-    { isPatient: true },
-  );
-  assert.ok(stopped.stoppedEarly === 'SIGTERM' && stopped.nIter < 40, `${stopped.nIter}`);
-  const listRounds = ({ events }: typeof whole) =>
-    events.flatMap((event) => (event.kind === 'progress' ? (event.values['iteration'] ?? []) : []));
-  assert.is(new Set(listRounds(stopped)).size, listRounds(stopped).length, 'only rank 0 reports');
-  const resumed = await trainReplicated(saving);
-  assert.ok(listRounds(resumed)[0]! > 2);
-  assert.is(resumed.modelHash, whole.modelHash);
-});
+const endedJobs = [
+  `boosting ${classes} --n-estimators 40 --no-early-stopping --max-depth 2`,
+  `mf ${files.ratings} --solver sgd --n-components 4 --max-iter 40`,
+  `mf ${files.ratings} --solver als --n-components 4 --max-iter 40 --tol 0`,
+  `lda ${texts} --n-components 8 --max-iter 40`,
+  `medlda ${texts} --n-components 4 --max-iter 40 --samples 3`,
+];
+
+for (const [i, job] of some(endedJobs, 1).entries()) {
+  test(`copies of a schedule end together, with a checkpoint, when any host is asked to: ${job.replace(/\/\S*\//g, '')}`, async () => {
+    const line = `${job} ${exact} --no-rebalance`;
+    const saving = `${line} --checkpoint ${classes}.ended-${i} --checkpoint-interval 1h`;
+    const whole = await train(line);
+    link.delayMs = 2;
+    const stopped = await withNewCluster(
+      [1, 1],
+      (hosts) => {
+        const onProgress = (iteration: number) => iteration === 2 && hosts[1]!.endEarly('SIGTERM');
+        return trainOn(hosts, saving, moveTwice, undefined, onProgress);
+      },
+      openProxy,
+      { isPatient: true },
+    );
+    assert.ok(stopped.stoppedEarly === 'SIGTERM' && stopped.nIter < 40, `${stopped.nIter}`);
+    const listRounds = ({ events }: typeof whole) =>
+      events.flatMap((event) =>
+        event.kind === 'progress' ? (event.values['iteration'] ?? []) : [],
+      );
+    assert.is(new Set(listRounds(stopped)).size, listRounds(stopped).length, 'only rank 0 reports');
+    const resumed = await trainReplicated(saving);
+    assert.ok(listRounds(resumed)[0]! > 2);
+    assert.is(resumed.modelHash, whole.modelHash);
+  });
+}
 
 test('probes show how long a host takes to answer', async () => {
   link.delayMs = 10;

@@ -90,6 +90,12 @@ const variants = [
   'naive-bayes',
   'isolation-forest',
   'kmeans --n-clusters 5',
+  'mf --n-components 8',
+  'mf-als --n-components 4',
+  'mf-als --solver ccd --n-components 8',
+  'mf-als --implicit --n-components 4',
+  'medlda --n-components 4',
+  'lda --n-components 4 --optimize-interval 1',
 ];
 
 for (const line of some(variants, 3)) {

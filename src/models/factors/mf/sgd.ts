@@ -21,6 +21,7 @@
 // Four ratings of one user are one mini-batch.
 import { SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
+import { withReplicableSchedule } from '../../../engine/program/internals.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { createCosts, type Costs } from '../../../engine/scheduler/costs.ts';
 import {
@@ -312,5 +313,6 @@ export const mfSgd = defineTypedProgram({
   start: (ctx) => startWorker(ctx),
   conflict: (setup, a, b) =>
     blockConflict([a, b], { grid: mfShape(setup).grid, rows: 'user', columns: 'item' }),
+  ...withReplicableSchedule(() => true),
   ...definePhases<MfOptions, MfState, SgdBuffers>(phases, steps),
 });

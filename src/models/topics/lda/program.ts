@@ -22,6 +22,7 @@
 import { assert } from '../../../base/assert.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
+import { withReplicableSchedule } from '../../../engine/program/internals.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import type { Parts, ShardedState } from '../../../engine/program/pass-state.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
@@ -398,5 +399,6 @@ export const ldaRotation = defineTypedProgram({
   },
   conflict: ({ partitions: grid }, a, b) =>
     blockConflict([a, b], { grid, rows: 'document', columns: 'word' }),
+  ...withReplicableSchedule(() => true),
   ...definePhases<LdaOptions, LdaState, LdaBuffers, PhaseResult>(phases, steps),
 });

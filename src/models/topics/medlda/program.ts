@@ -13,6 +13,7 @@
 //
 // A run can resume after any pass: see checkpointBuffers.
 import { assert } from '../../../base/assert.ts';
+import { withReplicableSchedule } from '../../../engine/program/internals.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
 import {
@@ -194,5 +195,6 @@ export const medldaRotation = defineTypedProgram({
   start: createState,
   conflict: ({ partitions: grid }, a, b) =>
     blockConflict([a, b], { grid, rows: 'document', columns: 'word' }),
+  ...withReplicableSchedule(() => true),
   ...definePhases<MedldaOptions, MedldaState, MedldaBuffers, PhaseResult>(phases, steps),
 });

@@ -152,16 +152,16 @@ function addToWordMeans(ctx: MedldaContext, words: Range): void {
   ctx.kernels.i32_add(rows.length, rows.byteOffset, means.byteOffset);
 }
 
-/** Shares the state that the next pass needs: the part's documents, and the block of words with the same number. */
+/** Sends rank 0 the state that the next pass needs: the part's documents, and the block of words with the same number. */
 export function gather(ctx: MedldaContext, part: number): void {
   const { documentRows, wordRows, meanRows, tokenTopics, lambda } = ctx.buffers;
   const { first, last } = partDocumentRange(ctx, part);
-  ctx.shareArray(viewRows(ctx, documentRows, { first, last }));
+  ctx.shareArray(viewRows(ctx, documentRows, { first, last }), 0);
   for (const table of [wordRows, meanRows])
-    ctx.shareArray(viewRows(ctx, table, blockWords(ctx, part)));
-  ctx.shareArray(tokenTopics.subarray(tokenStart(ctx, first), tokenStart(ctx, last)));
+    ctx.shareArray(viewRows(ctx, table, blockWords(ctx, part)), 0);
+  ctx.shareArray(tokenTopics.subarray(tokenStart(ctx, first), tokenStart(ctx, last)), 0);
   const classes = asCorpus(ctx.data).classes.length;
-  ctx.shareArray(lambda.subarray(first * classes, last * classes));
+  ctx.shareArray(lambda.subarray(first * classes, last * classes), 0);
 }
 
 export const phases = {

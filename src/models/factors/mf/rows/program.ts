@@ -15,6 +15,7 @@
 // There are two differences from plain alternation. Steps are ω times as long as the exact ones (successive
 // over-relaxation, which still never raises the objective). With many ratings, the first passes (the pilot) use an
 // eighth of the users, and find good initial values at an eighth of the cost.
+import { withReplicableSchedule } from '../../../../engine/program/internals.ts';
 import { onParts, definePhases, type PhaseSteps } from '../../../core/parallel/phases.ts';
 import { defineTypedProgram } from '../../../core/solver/typed-program.ts';
 import { learnChoices } from '../choices.ts';
@@ -105,6 +106,7 @@ const defineRowsProgram = (name: string) =>
         ? undefined
         : 'users and items, which are solved from each other';
     },
+    ...withReplicableSchedule(() => true),
     ...definePhases<RowsOptions, RowsState, RowsBuffers>(phases, steps),
   });
 
