@@ -63,6 +63,8 @@ export async function trainDelayed(args: readonly string[], link: DelayedLink): 
     return await trainPinned(2, args, {
       network,
       probe: { nodeOptions: [], env: { ...process.env }, onSpawn },
+      // With bsp, dnn waits for the link after every mini-batch.
+      timeoutMs: 900_000,
     });
   } finally {
     wire.stdin.end();
