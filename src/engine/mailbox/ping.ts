@@ -14,15 +14,16 @@ export async function timeProbe(ping: () => Promise<unknown>): Promise<number> {
 export async function measureRoundTrip(ping: () => Promise<unknown>): Promise<number> {
   let fastestMs = Infinity;
   const probe = () => timeProbe(ping).then((ms) => void (fastestMs = Math.min(fastestMs, ms)));
-  const probes: Promise<void>[] = [];
+  let onAnswer = () => {};
+  const answered = new Promise<void>((resolve) => (onAnswer = resolve));
   let lastStartMs = 0;
-  while (probes.length < limits.pingsMax && fastestMs > fastLink.roundTripMs) {
+  for (let sent = 0; sent < limits.pingsMax && fastestMs > fastLink.roundTripMs; sent++) {
     lastStartMs = performance.now();
     // A lost host fails the next gather, with a better message.
-    probes.push(probe().catch(() => undefined));
+    void probe().then(onAnswer, onAnswer);
     await sleep(1);
   }
-  await Promise.race(probes);
+  await answered;
   if (fastestMs === Infinity) return 0;
   // Later answers cannot be the fastest. They may take another trip: a new TCP connection sends only ten packets in its first.
   const remainingMs = lastStartMs + fastestMs - performance.now();
