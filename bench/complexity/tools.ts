@@ -18,7 +18,7 @@ const defineJob = (subject: string, axis: string, size: number, run: Job['run'])
   run,
 });
 
-const targetsJob = defineJob('Ridge', 'targets', 15, async ({ P, size, folder, time }) => {
+const targetsJob = defineJob('Ridge', 'targets', 15, async ({ P, size, folder, time, timeRow }) => {
   const names = upTo(size).map((j) => `store${j}`);
   const days = createRows('rows', 50, undefined);
   const rows = days.map((day) => ({
@@ -27,7 +27,7 @@ const targetsJob = defineJob('Ridge', 'targets', 15, async ({ P, size, folder, t
   }));
   const model = (await time('fitTargets', () => createRidge(P).fitTargets(rows, names)))!;
   await time('predict', () => model.predict(days));
-  await time('predictOne', () => model.predictOne(days[0]!));
+  await timeRow('predictOne', () => model.predictOne(days[0]!));
   await time('score', () => model.score(rows));
   await time('save', () => model.save(join(folder, 'model')));
   await time('load', () => P.load(join(folder, 'model'), P.TargetsModel));
