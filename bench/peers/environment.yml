@@ -6,6 +6,8 @@ dependencies:
   - scikit-learn=1.9
   - lightgbm=4.7
   - py-xgboost=3.4=cpu*
+  - faiss-cpu=1.10
+  - libfaiss=*=*openblas*
   - polars=1.44
   - pandas
   - threadpoolctl

@@ -38,6 +38,7 @@ LISTS = {
     'vectors': (['neighbour-search'], 1, 1, 6),
     'fifth': (list(FIFTH), 1, 1, 8),
     'tenfold': (list(jobs.MODELS) + SECOND, 10, 2, 15),
+    'long': (list(jobs.MODELS), 10, 1, 22),
     'small': (list(jobs.MODELS), 1, 1, 33),
     'embeddings': ([model for model in jobs.MODELS if model != 'nmf'], 1, 1, 10),
 }
@@ -89,6 +90,8 @@ def draw(name, seed, count):
             job['rows'] = min(job['rows'], VECTORS_ROWS)
         elif name == 'embeddings':
             job = jobs.draw_table(rng, model, jobs.MODELS[model], scale, [jobs.EMBEDDINGS])
+        elif name == 'long':
+            job = jobs.draw_table(rng, model, jobs.MODELS[model], scale, jobs.SHAPES + [jobs.EMBEDDINGS] * (model != 'nmf'))
         elif model.startswith('mf'):
             job = draw_ratings(rng, model, scale)
         elif model in THIRD:

@@ -10,6 +10,9 @@ HEADER = '\n'.join([
 ])
 SIDES = {'ours': '', 'baseline': 'baseline '}
 
+# A job is long if its best peer needs more seconds.
+LONG_SECONDS = 3
+
 
 def line_of(record):
     ours, peer = record['ours'], record['peer']
@@ -27,6 +30,15 @@ def line_of(record):
 def our_seconds(record, side='ours'):
     """A job that failed or reached its limit counts as infinitely slow."""
     return np.inf if record[side].get('capped') else record[side].get('seconds', np.inf)
+
+
+def has_missed(peer):
+    """A peer that ends above our loss has done less work. One that only ran out of time gives an upper bound for the ratio."""
+    return bool(peer.get('missed')) and 'loss' in peer
+
+
+def has_ratio(record):
+    return 'seconds' in record['peer'] and not has_missed(record['peer'])
 
 
 def ratio_of(record, side):
@@ -68,14 +80,30 @@ def format_medians(records, field, title):
     return '\n'.join(f"| {' | '.join(row)} |" for row in rows)
 
 
+def format_lengths(records):
+    """Short and long jobs apart. A geometric mean shows small changes, but needs both runs to have finished."""
+    has_baseline = any('baseline' in r for r in records)
+    header = ["peer's time", 'jobs', 'over the peer', '90th percentile'] + ['over the baseline, geometric mean'] * has_baseline
+    rows = [header, ['---'] * len(header)]
+    for name, is_long in ((f'up to {LONG_SECONDS} s', False), (f'over {LONG_SECONDS} s', True)):
+        chosen = [r for r in records if r['ratios'] and (r['peer']['seconds'] > LONG_SECONDS) == is_long]
+        ratios = [r['ratios']['ours'] for r in chosen]
+        changes = [compare_with_baseline(r) for r in chosen if 'baseline' in r and np.isfinite(our_seconds(r) + our_seconds(r, 'baseline'))]
+        ninetieth = f"{np.quantile(ratios, 0.9, method='higher'):.2f}".replace('inf', 'failed') if ratios else '–'
+        mean = f'{np.exp(np.log(changes).mean()):.2f}' if changes else '–'
+        rows.append([name, str(len(chosen)), format_median(ratios), ninetieth] + [mean] * has_baseline)
+    return '\n'.join(f"| {' | '.join(row)} |" for row in rows)
+
+
 def summary_of(records):
     """Counts the jobs with an outcome that a median hides."""
     outcomes = {
         'failed, or reached the time limit': lambda r: our_seconds(r) == np.inf,
-        "took over 3 times the peer's time + 0.3 s": lambda r: our_seconds(r) > 3 * r['peer'].get('seconds', np.inf) + 0.3,
+        "took over 3 times the peer's time + 0.3 s": lambda r: has_ratio(r) and our_seconds(r) > 3 * r['peer']['seconds'] + 0.3,
         "took over twice the peer's memory + 100 MB": lambda r: r['ours'].get('megabytes', 0) > 2 * r['peer'].get('megabytes', np.inf) + 100,
         'ended with a worse loss than the peer': has_worse_loss,
         'had a linear model that did not converge': lambda r: r['job']['model'] in jobs.LINEAR_MODELS and not jobs.has_converged(r['ours']),
+        "had no peer that reached Perpetuum's loss, and so no ratio": lambda r: has_missed(r['peer']),
         'had no peer': lambda r: 'seconds' not in r['peer'],
     }
     if any('repeats' in r['job'] for r in records):

@@ -65,7 +65,10 @@ export function findPeers() {
     XGBoost: findVersion(python, 'xgboost'),
     PyTorch: findVersion(env.PERPETUUM_BENCH_TORCH_PYTHON, 'torch'),
     ...Object.fromEntries(
-      ['shap', 'numpy', 'pandas', 'polars'].map((name) => [name, findVersion(python, name)]),
+      ['faiss', 'shap', 'numpy', 'pandas', 'polars'].map((name) => [
+        name,
+        findVersion(python, name),
+      ]),
     ),
     LIBMF: describeFile(env.LIBMF_LIBRARY),
     MALLET: findMallet(),

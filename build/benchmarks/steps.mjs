@@ -12,6 +12,7 @@ export function listSteps(seed, smoke) {
     { ...sweep('third', 42), minutes: 4 },
     { ...sweep('second', 16), minutes: 3 },
     { ...sweep('small', 33), minutes: 4 },
+    { ...sweep('long', 22), minutes: 25 },
     { name: 'blas', benchmark: 'blas', options: [], minutes: 0.5 },
     { name: 'quality', benchmark: 'quality', options: draw(120), minutes: 6 },
     // Last, because a time limit then costs only repetitions.

@@ -163,7 +163,7 @@ test('benchmarks page: the time of an unfinished run is labelled as a bound', ()
     generatePages(folder, {
       'sweep-first': [
         job({ seconds: 25.1, capped: true }, { seconds: 2 }, 'Infinity'),
-        job({ seconds: 24 }, { seconds: 8, missed: true }, 3),
+        job({ seconds: 24 }, { seconds: 8, missed: true, capped: true }, 3),
       ],
       'sweep-second': [],
       'sweep-third': [],
@@ -171,6 +171,25 @@ test('benchmarks page: the time of an unfinished run is labelled as a bound', ()
     const page = read(folder, 'docs/benchmarks.md');
     assert.match(page, '| over 25 | 2 (PCA) | failed |');
     assert.match(page, '| 24 | over 8 (PCA) | at most 3.00 |');
+  }));
+
+test('benchmarks page: short and long jobs are apart, and a peer that misses our loss gives no ratio', () =>
+  withFolder((folder) => {
+    const job = (peer, ratio) => ({
+      job: { model: 'pca' },
+      ours: {},
+      peer,
+      ratios: { ours: ratio },
+    });
+    generatePages(folder, {
+      'sweep-first': [job({ seconds: 3 }, 0.8), job({ seconds: 1, missed: true, loss: 7 }, 9)],
+      'sweep-long': [job({ seconds: 3.1 }, 0.2), job({ seconds: 9 }, 0.4)],
+      ...{ 'sweep-second': [], 'sweep-third': [], 'sweep-small': [] },
+    });
+    const page = read(folder, 'docs/benchmarks.md');
+    assert.match(page, '| short: up to 3 s | 1 | 0.80');
+    assert.match(page, '| long: over 3 s | 2 | 0.30 (0.20 to 0.40)');
+    assert.match(page, "no peer reached Perpetuum's loss: 1 of 4 jobs.");
   }));
 
 test('benchmarks page: the medians by shape come from their own report, and name the baseline', () =>

@@ -34,6 +34,7 @@ export const listNames = {
   first: 'core models',
   second: 'recommenders, topic models and neural networks',
   third: 'other scikit-learn models',
+  long: 'core models on ten times the data',
   small: 'core models on small tables',
 };
 

@@ -1,5 +1,6 @@
 // The chart of the sweep: one point per job, by model, in two panels.
 import { dots, legend, lines, renderPicture, round, text, width } from '../svg.mjs';
+import { formatList } from './format.mjs';
 import { getModelName } from './names.mjs';
 import { rankModels } from './speed.mjs';
 
@@ -8,8 +9,8 @@ const [rowHeight, top, panelWidth] = [19, 92, width / 2 + 6];
 const [left, right, failedAt] = [132, 322, 354];
 const ticks = [1 / 16, 1 / 4, 1, 4, 16];
 const panels = [
-  { title: 'Core models', peers: 'scikit-learn, LightGBM and XGBoost', isCore: true },
-  { title: 'Other models', peers: 'scikit-learn, LIBMF, MALLET and PyTorch', isCore: false },
+  { title: 'Core models', peers: ['scikit-learn', 'LightGBM', 'XGBoost'], isCore: true },
+  { title: 'Other models', peers: ['scikit-learn', 'LIBMF', 'MALLET', 'PyTorch'], isCore: false },
 ];
 
 /** Ratios beyond the axis are drawn at its ends. */
@@ -69,6 +70,10 @@ function drawPanel({ title, peers, rows }, { bottom, pooled }, theme) {
 export function drawSpeedChart(jobs, pooled) {
   const filled = panels.map((panel) => ({
     ...panel,
+    peers: formatList([
+      ...panel.peers,
+      ...(jobs.some(({ peer }) => peer.name === 'faiss') ? ['faiss'] : []),
+    ]),
     rows: rankModels(jobs.filter(({ list }) => (list === 'first') === panel.isCore)),
   }));
   const bottom = top + rowHeight * Math.max(...filled.map(({ rows }) => rows.length));
@@ -76,7 +81,7 @@ export function drawSpeedChart(jobs, pooled) {
     const marks = createMarks(theme);
     const keys = [
       [marks.job, 'one job'],
-      [marks.bound, 'upper bound: the peer fell short'],
+      [marks.bound, 'upper bound: the peer ran out of time'],
       [marks.failed, 'Perpetuum failed'],
       [marks.median, 'median'],
       pooled.has('all') && [marks.pooled, `median of ${pooled.get('all').jobs} further jobs`],

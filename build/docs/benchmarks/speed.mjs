@@ -16,11 +16,17 @@ import { readPooledMedians } from './pooled.mjs';
 
 const slowestShown = 8;
 
-/** The jobs that have a peer. */
+/** A job is long if its best peer needs more seconds. */
+const longSeconds = 3;
+
+/** True if the peers ended above our loss. Those that only ran out of time have no loss. */
+const hasMissed = ({ peer }) => peer.missed === true && 'loss' in peer;
+
+/** The jobs that have a peer of equal quality. */
 export const readList = (results, list, side = 'ours') =>
   results
     .readJobs(`sweep-${list}`)
-    .filter(({ ratios }) => side in ratios)
+    .filter((record) => side in record.ratios && !hasMissed(record))
     .map((record) => ({
       ...record,
       list,
@@ -54,6 +60,16 @@ const formatData = ({ data, rows, columns }) =>
   `${formatDigits(rows, 12)} × ${formatDigits(columns, 12)}` +
   (['sparse', 'one-hot', 'ratings', 'corpus'].includes(data) ? `, ${data}` : '');
 
+function describeLengths(results) {
+  const all = [...readFullSizeJobs(results), ...readList(results, 'long')];
+  const rows = [false, true].flatMap((isLong) => {
+    const jobs = all.filter(({ peer }) => peer.seconds > longSeconds === isLong);
+    const name = isLong ? `long: over ${longSeconds} s` : `short: up to ${longSeconds} s`;
+    return jobs.length > 0 ? [[name, ...summarize(jobs)]] : [];
+  });
+  return formatTable(["the peer's time, without small tables", ...summaryHeader], rows);
+}
+
 export function describeSpeed(results) {
   const rows = Object.entries(listNames).flatMap(([list, name]) => {
     const jobs = readList(results, list);
@@ -62,9 +78,10 @@ export function describeSpeed(results) {
       ? [[link, ...summarize(jobs), jobs.filter((job) => job.isBound).length]]
       : [];
   });
-  const alone = Object.keys(listNames)
-    .flatMap((list) => results.readJobs(`sweep-${list}`))
-    .filter(({ ratios }) => !('ours' in ratios))
+  const records = Object.keys(listNames).flatMap((list) => results.readJobs(`sweep-${list}`));
+  const missed = records.filter(hasMissed).length;
+  const alone = records
+    .filter((record) => !('ours' in record.ratios) && !hasMissed(record))
     .map(({ job }) => `${formatTask(job)} (${formatData(job)})`);
   const small = readList(results, 'small');
   const formatMs = (side) =>
@@ -74,6 +91,9 @@ export function describeSpeed(results) {
     );
   return [
     formatTable(['group', ...summaryHeader, 'upper bounds'], rows),
+    describeLengths(results),
+    missed > 0 &&
+      `Left out, because no peer reached Perpetuum's loss: ${missed} of ${records.length} jobs.`,
     small.length > 0 &&
       `On small tables, the median fit takes ${formatMs('ours')} ms in Perpetuum, and ${formatMs('peer')} ms in the peer.`,
     alone.length > 0 && `Left out, because no peer could run them: ${alone.join('; ')}.`,
@@ -158,9 +178,8 @@ function describeWorseLosses(all) {
   ];
 }
 
-/** The time is a lower bound if the run reached its limit, or missed our loss. */
-const formatSeconds = ({ seconds, capped, missed }) =>
-  (capped || missed ? 'over ' : '') + formatDigits(seconds, 2);
+/** The time is a lower bound if the run reached its limit. */
+const formatSeconds = ({ seconds, capped }) => (capped ? 'over ' : '') + formatDigits(seconds, 2);
 
 export function describeSpeedLosses(results) {
   const [jobs, small] = [readFullSizeJobs(results), readList(results, 'small')];

@@ -7,7 +7,12 @@ import { readPooledMedians } from './pooled.mjs';
 import { formatSpeedupRange, readTurns } from './scaling.mjs';
 import { readList } from './speed.mjs';
 
-const peers = 'the fastest of scikit-learn, LightGBM and XGBoost';
+/** faiss is named if it was the fastest peer of a pooled job. */
+function describePeers(results) {
+  const { rows } = results.readReport('sweep').tables[0];
+  const faiss = rows.some(([, , peer]) => peer.endsWith('faiss')) ? ['faiss'] : [];
+  return `the fastest of ${formatList(['scikit-learn', 'LightGBM', 'XGBoost', ...faiss])}`;
+}
 
 function formatSmallRatio(results) {
   const ratios = readList(results, 'small').map(({ ratio }) => ratio);
@@ -20,7 +25,7 @@ export function describeSpeedSummary(results) {
   const small = formatSmallRatio(results);
   return [
     all &&
-      `On one thread, Perpetuum takes ${formatRatio(all.ratio)} times as long as ${peers} (median of ${all.jobs} random jobs on synthetic data)` +
+      `On one thread, Perpetuum takes ${formatRatio(all.ratio)} times as long as ${describePeers(results)} (median of ${all.jobs} random jobs on synthetic data)` +
         (small
           ? `,\nbut it is slower on small tables, where a fit lasts milliseconds and takes ${small}.`
           : '.'),
@@ -49,7 +54,7 @@ export function describeSummary(results) {
   );
   const items = [
     all && [
-      `**[Speed](#speed).** On one thread, Perpetuum takes ${formatRatio(all.ratio)} times as long as ${peers}, in the median of ${all.jobs} random jobs.`,
+      `**[Speed](#speed).** On one thread, Perpetuum takes ${formatRatio(all.ratio)} times as long as ${describePeers(results)}, in the median of ${all.jobs} random jobs.`,
       describeClearCases(results, 'faster', ({ high }) => high < 1),
       describeClearCases(results, 'slower', ({ low }) => low > 1),
     ],
