@@ -54,7 +54,7 @@ export { fm_split, fm_update } from './models/fm-update';
 export { fm_count, fm_scores } from './models/fm';
 export { kmeans_pack } from './models/kmeans-centres';
 export { kmeans_assign_dense, kmeans_reassign_dense } from './models/kmeans-dense';
-export { kmeans_compare } from './models/kmeans-rows';
+export { kmeans_compare, kmeans_measure } from './models/kmeans-rows';
 export { kmeans_weights, kmeans_assign, kmeans_sum_cluster, kmeans_move_sums, kmeans_step } from './models/kmeans';
 export { medoid_cost } from './models/medoids';
 export { mf_rows_cg } from './models/mf-cg';

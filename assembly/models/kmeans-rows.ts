@@ -177,3 +177,16 @@ export function addToCluster(storage: i32, d: i32, scale: f32, x: usize, weight:
   for (; j < <usize>d; j++, to += 8) store<f64>(to, load<f64>(to) + weight * <f64>(scale * loadValue(storage, x, j)));
   store<f64>(to, load<f64>(to) + weight);
 }
+
+/** Writes ‖s (x − point)‖² of `count` consecutive f32 rows x to `out` (f64, with room for 3 more). work: two padded vectors. */
+export function kmeans_measure(count: i32, d: i32, s: usize, rows: usize, point: usize, out: usize, work: usize): void {
+  const rowBytes = <usize>d << 2, scales = work + 2 * quantizedBytes(d), last = rows + <usize>(count - 1) * rowBytes;
+  padRow(STORAGE_F32, d, 1, point, work);
+  padRow(STORAGE_F32, d, 1, s, scales);
+  for (; count > 0; count -= 4, rows += rowBytes << 2, out += 32) {
+    const q = min(rows + rowBytes, last), r = min(q + rowBytes, last);
+    const distances = measureRows4(rowBytes, scales, work, rows, q, r, min(r + rowBytes, last));
+    v128.store(out, low64(distances));
+    v128.store(out, high64(distances), 16);
+  }
+}

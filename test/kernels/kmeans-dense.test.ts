@@ -222,4 +222,32 @@ onEveryTile('dense kmeans: ignores memory past the end of a row, at every length
   }
 });
 
+onEveryTile('kmeans_measure: the distances of consecutive rows from a point', (lab) => {
+  for (const [rows, d] of [
+    [0, 3],
+    [1, 1],
+    [6, 13],
+    [9, 16],
+  ] as const) {
+    const prng = createPrng(d);
+    const draw = (length: number) => Float32Array.from({ length }, () => prng.below(9) / 4);
+    const [X, scales, point] = [draw(rows * d), draw(d), draw(d)];
+    const [out, work] = [lab.output(8 * (rows + 3)), lab.output(8 * (d + 7))];
+    lab.kernels.kmeans_measure(
+      rows,
+      d,
+      lab.input(scales),
+      lab.input(X),
+      lab.input(point),
+      out,
+      work,
+    );
+    lab.check(`${rows} × ${d}`);
+    const want = Array.from({ length: rows }, (_, i) =>
+      point.reduce((sum, x, j) => sum + (scales[j]! * (X[i * d + j]! - x)) ** 2, 0),
+    );
+    allClose(lab.f64(out, rows), want, 0, `${rows} × ${d}`);
+  }
+});
+
 test.run();

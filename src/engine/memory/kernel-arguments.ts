@@ -164,6 +164,7 @@ export const kernelArguments = {
   divergence_columns: ['d', 'width', 'l1', 'l2', 'N', 'weights', 'H'],
   fm_penalties: ['count', 'peak', 'root', 'constant', 'linear'],
   fm_count_rare: ['count', 'limit', 'counts', 'histogram'],
+  kmeans_measure: ['count', 'd', 's', 'rows', 'point', 'out', 'work'],
   kmeans_weights: ['K', 'd', 'rowBytes', 's', 'centres', 'w'],
   kmeans_sum_cluster: ['count', 'directory', 'd', 'k', 'nearest', 'weights', 'sums'],
   kmeans_move_sums: ['count', 'directory', 'd', 'k', 'nearest', 'from', 'to'],

@@ -117,7 +117,7 @@ export const solver = new Solver({
       // An incremental pass appends the weight of the rows that have moved.
       sums: f64(Math.max(drawn, cells + 1)),
       candidateIndex: u8(16 * drawn),
-      distances: f64(drawn),
+      distances: f64(align(drawn, 4)),
       unpacked: u8(rowWorkBytes(columns)),
       packed: u8(packedBytes(shape, nClusters)),
       packing: u8(isDense ? packingWorkBytes(columns) : 0),

@@ -88,7 +88,10 @@ function createMeasure(ctx: Driver, storage: 'f32' | 'csr') {
   ctx.kernels.directory_dense(drawn, d * 4, at, at, directory.byteOffset);
   if (storage === 'csr') compressCandidates(ctx);
   return (index: number, count: number): Float64Array => {
-    callKernel(ctx, 'rows_distances', { count, point: viewCandidate(ctx, index) }, rows);
+    const point = viewCandidate(ctx, index).byteOffset;
+    if (isAccelerated(ctx))
+      ctx.kernels.kmeans_measure(count, d, rows.s, at, point, out.byteOffset, work.byteOffset);
+    else callKernel(ctx, 'rows_distances', { count, point }, rows);
     return out.subarray(0, count);
   };
 }
