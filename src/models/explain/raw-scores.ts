@@ -41,14 +41,21 @@ export function createRowExpander({
 /** Visits only the nonzero values of a row. A single base margin belongs to the last score. */
 function createSparseScorer(features: number, { floats }: Tensors): RowScorer {
   const [weights, intercepts] = [floats('weights'), floats('intercept')];
-  const outputs = upTo(weights.length / features);
-  return ({ indices, values }, baseMargins = []) =>
-    outputs.map((k) =>
-      indices.reduce(
-        (sum, j, i) => sum + values[i]! * weights[j * outputs.length + k]!,
-        (intercepts[k] ?? 0) + (baseMargins[k - outputs.length + baseMargins.length] ?? 0),
-      ),
-    );
+  const width = weights.length / features;
+  return (row, baseMargins = []) => {
+    const [scores, first] = [new Array<number>(width), width - baseMargins.length];
+    for (let k = 0; k < width; k++)
+      scores[k] = (intercepts[k] ?? 0) + (k < first ? 0 : baseMargins[k - first]!);
+    // `dot` reads the row in place.
+    if (width === 1) return [scores[0]! + row.dot(weights)];
+    const { indices, values } = row;
+    for (let i = 0; i < indices.length; i++) {
+      const value = values[i]!;
+      for (let k = 0, at = indices[i]! * width; k < width; k++)
+        scores[k]! += value * weights[at + k]!;
+    }
+    return scores;
+  };
 }
 
 /** Scores before the softmax: one per class, or only the second of two classes. Undefined for networks, and for models that vote. */
@@ -108,16 +115,21 @@ export function createLeafIndexer({ facts, tensors }: SavedModel): RowScorer {
 export function createDistanceScorer({ facts, tensors }: SavedModel): RowScorer {
   const { floats } = createTensorLookup(tensors);
   const [centers, scales] = [floats('centres'), floats('scales')];
-  const clusters = upTo(centers.length / scales.length);
-  const square = (k: number, j: number, x: number) =>
-    (scales[j]! * (x - centers[k * scales.length + j]!)) ** 2;
+  const [d, count] = [scales.length, centers.length / scales.length];
+  const square = (k: number, j: number, x: number) => (scales[j]! * (x - centers[k * d + j]!)) ** 2;
   const expand = createRowExpander(facts);
-  const sumSquares = createSparseSummer(clusters.length, scales.length, square);
+  const sumSquares = createSparseSummer(count, d, square);
   return (row) => {
     const x = expand(row);
-    const sums =
-      sumSquares(x) ??
-      clusters.map((k) => scales.reduce((sum, _, j) => sum + square(k, j, x[j]!), 0));
-    return Array.from(sums, (sum) => Math.sqrt(Math.max(0, sum)));
+    const [sums, distances] = [sumSquares(x), new Array<number>(count)];
+    for (let k = 0; k < count; k++) {
+      let sum = sums?.[k] ?? 0;
+      for (let j = sums ? d : 0, at = k * d; j < d; j++) {
+        const difference = scales[j]! * (x[j]! - centers[at + j]!);
+        sum += difference * difference;
+      }
+      distances[k] = Math.sqrt(Math.max(0, sum));
+    }
+    return distances;
   };
 }

@@ -186,7 +186,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   /** Applies `convert` to the scores of every row, one for each class. Undefined for a model that votes. */
   #mapScores<T>(X: AnyData, checks: PredictOptions, convert: (scores: number[]) => T) {
     const { fitted } = this.#predictor;
-    const read = (scores: number[]) => convert(scores.length === 1 ? [0, ...scores] : scores);
+    const read = (scores: number[]) => convert(scores.length === 1 ? [0, scores[0]!] : scores);
     if (isInFamily(fitted, 'network'))
       return this.#predictor.mapParts(X, checks, async (...part) =>
         (await computeNetMargins(...part)).map(read),

@@ -89,6 +89,14 @@ function createSparseProjector(pca: PcaDistribution) {
   };
 }
 
+/** Subtracts from y its projection on a unit vector, and returns the coordinate. */
+function removeComponent(axis: Float32Array, y: Float64Array): number {
+  let code = 0;
+  for (let j = 0; j < y.length; j++) code += axis[j]! * y[j]!;
+  for (let j = 0; j < y.length; j++) y[j]! -= code * axis[j]!;
+  return code;
+}
+
 /** Returns a function for the log density of a loaded row. */
 export function createDensityScorer(pca: PcaDistribution): (row: ArrayLike<number>) => number {
   const { variances, noiseVariance, tensors } = pca;
@@ -101,14 +109,12 @@ export function createDensityScorer(pca: PcaDistribution): (row: ArrayLike<numbe
   const rest = new Float64Array(scales.length);
   const projectSparse = createSparseProjector(pca);
   const project = (row: ArrayLike<number>) => {
-    scales.forEach((scale, j) => (rest[j] = scale * (row[j]! - means[j]!)));
+    for (let j = 0; j < rest.length; j++) rest[j] = scales[j]! * (row[j]! - means[j]!);
     // The residual is formed, since ‖y‖² − ‖V y‖² would cancel where the noise is small.
-    const codes = components.map((axis) => {
-      const code = axis.reduce((sum, v, j) => sum + v * rest[j]!, 0);
-      axis.forEach((v, j) => (rest[j]! -= code * v));
-      return code;
-    });
-    return { codes, residual: rest.reduce((sum, x) => sum + x * x, 0) };
+    const codes = components.map((axis) => removeComponent(axis, rest));
+    let residual = 0;
+    for (let j = 0; j < rest.length; j++) residual += rest[j]! * rest[j]!;
+    return { codes, residual };
   };
   return (row) => {
     const { codes, residual } = projectSparse(row) ?? project(row);
