@@ -38,8 +38,8 @@ export const limits = {
   outputBatchBytes: 16 * MiB,
   /** Likewise for a task that formats text. Each formatter has four under way. */
   formatTaskBytes: 1 * MiB,
-  /** A prediction runs on the caller's thread up to this many rows, and this product of rows and model parameters. */
-  inlineRowsMax: 64,
+  /** A prediction runs on the caller's thread up to this many rows, and this number of reads of model parameters. */
+  inlineRowsMax: 128,
   inlineWorkMax: 2 ** 22,
   /** Neighbours that a radius query finds for all rows of a call. As lists of numbers they take about 1 GiB of the heap. */
   radiusNeighboursMax: 50_000_000,

@@ -23,8 +23,14 @@ const RELAXED_PROBE = Uint8Array.of(
 const hasRelaxedSimd = () => (isProbeValid ??= WebAssembly.validate(RELAXED_PROBE));
 let isProbeValid: boolean | undefined;
 
-/** Browsers have only the release variant. */
-const hasVariant = (variant: KernelVariant) => hasPackageFile(variantPath(variant));
+const foundVariants = new Set<KernelVariant>();
+
+/** Browsers have only the release variant. Every prediction asks, so a file is looked for only until it is found. */
+function hasVariant(variant: KernelVariant): boolean {
+  if (!foundVariants.has(variant) && hasPackageFile(variantPath(variant)))
+    foundVariants.add(variant);
+  return foundVariants.has(variant);
+}
 
 /**
  * Chooses the kernel variant. Fused multiply-add is faster, but rounds differently on different machines, so a run that

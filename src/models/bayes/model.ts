@@ -22,7 +22,8 @@ import { storeFloats } from '../core/prepare/row-columns.ts';
 import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings/resolver.ts';
 import { allocateArray, f64 } from '../core/solver/buffers.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
-import { countEntries, run, runLocal } from '../core/train/run.ts';
+import { runPass } from '../core/train/pass.ts';
+import { countEntries, run } from '../core/train/run.ts';
 import { estimateBufferBytes } from '../core/train/size-estimate.ts';
 import { findTensor, viewFloats } from '../core/warm-start/axes.ts';
 import { copyFloats } from '../core/warm-start/open-scales.ts';
@@ -334,7 +335,7 @@ export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
     fillTable(facts, viewStatistics(session.host.arena, trained), table);
     const options = { ...toReading(facts, facts), table: table.byteOffset };
     const stepNs = countEntries(data) * (2 + options.K / 2);
-    const result = await runLocal(session, bayesScores, { data, options, stepNs });
+    const result = await runPass(session, bayesScores, { data, options, stepNs });
     return readClassPredictions(result, facts.classes);
   },
 });

@@ -3,7 +3,8 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Setup } from '../../engine/program/program.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Session } from '../core/model.ts';
-import { run, runLocal } from '../core/train/run.ts';
+import { runPass } from '../core/train/pass.ts';
+import { run, type runLocal } from '../core/train/run.ts';
 import {
   forEachRowBlock,
   factorBuffers,
@@ -102,6 +103,6 @@ export async function project(
   runner: typeof run | typeof runLocal = run,
 ) {
   const partitions = defaultPartitionCount(session.world);
-  const { buffers } = await runner(session, projectRows, { data, partitions, options });
+  const { buffers } = await runPass(session, projectRows, { data, partitions, options }, runner);
   return { squares: buffers.sums[0]!, values: buffers.codes };
 }

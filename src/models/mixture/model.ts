@@ -48,13 +48,8 @@ import { weightsOption } from '../core/prepare/sample-weights.ts';
 import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings/resolver.ts';
 import { allocateArray, f64 } from '../core/solver/buffers.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
-import {
-  convergenceFields,
-  hasEndedEarly,
-  resolveLimits,
-  run,
-  runLocal,
-} from '../core/train/run.ts';
+import { runPass } from '../core/train/pass.ts';
+import { convergenceFields, hasEndedEarly, resolveLimits, run } from '../core/train/run.ts';
 import { estimateBufferBytes } from '../core/train/size-estimate.ts';
 import { findTensor, viewFloats } from '../core/warm-start/axes.ts';
 import { checkShape, tensorAddress } from '../core/warm-start/warm-start-checks.ts';
@@ -290,7 +285,7 @@ async function scoreRows(
     factors: factors.at,
     constants: constants.byteOffset,
   };
-  const { buffers } = await runLocal(session, mixtureScores, {
+  const { buffers } = await runPass(session, mixtureScores, {
     data,
     options: { K, isFull: Number(isFull(covarianceType)), hasProbabilities, ...addresses },
     stepNs: estimateStepNs(data, K, covarianceType),

@@ -3,7 +3,8 @@ import { roundToDigits } from '../../base/decimal.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import type { ExtraColumn } from '../core/predict/predictions.ts';
-import { countEntries, runLocal } from '../core/train/run.ts';
+import { runPass } from '../core/train/pass.ts';
+import { countEntries } from '../core/train/run.ts';
 import { findTensor } from '../core/warm-start/axes.ts';
 import { neighboursFind } from './program.ts';
 import type { NearestPoints } from './ranks.ts';
@@ -44,7 +45,7 @@ export type SearchInput = {
 
 export function runSearch(session: Session, model: Points, { data, ...input }: SearchInput) {
   const { rows, classes, votes = 'equal' } = model.facts;
-  return runLocal(session, neighboursFind, {
+  return runPass(session, neighboursFind, {
     data,
     partitions: session.host.threads,
     stepNs: estimateSearchNs(data, rows),

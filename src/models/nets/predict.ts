@@ -14,7 +14,7 @@ import {
 import type { Session, TrainedModel } from '../core/model.ts';
 import type { Metrics } from '../core/options/options.ts';
 import type { CodePredictions, Predictions } from '../core/predict/predictions.ts';
-import { runLocal } from '../core/train/run.ts';
+import { runPass } from '../core/train/pass.ts';
 import { unpackBytes } from '../core/parallel/rows.ts';
 import { linkCode } from '../core/predict/link-functions.ts';
 import { computeLoss, type Loss } from './loss.ts';
@@ -154,7 +154,7 @@ function scoreRows(
 ) {
   const { kernels: userKernels } = trained.facts;
   const options = createScoreOptions(session, trained, isSumsOnly);
-  return runLocal(session, netScore, { data, options, userKernels });
+  return runPass(session, netScore, { data, options, userKernels });
 }
 
 /** The outputs of a network for each row, without any conversion. */
@@ -165,7 +165,7 @@ export async function computeOutputs(
 ): Promise<CodePredictions> {
   const { outputs: columns } = trained.facts;
   const options = { ...createScoreOptions(session, trained, false), loss: undefined, K: 0 };
-  const { scores } = (await runLocal(session, netScore, { data, options })).buffers;
+  const { scores } = (await runPass(session, netScore, { data, options })).buffers;
   const at = scores.byteOffset;
   session.host.kernels.rows_repack(data.rows, columns * 4, (columns + 1) * 4, columns * 4, at, at);
   return { kind: 'codes', columns, values: scores.subarray(0, data.rows * columns) };

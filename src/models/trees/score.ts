@@ -12,7 +12,8 @@ import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { copyLabels } from '../core/prepare/read-labels.ts';
 import { storeFloats } from '../core/prepare/row-columns.ts';
-import { countEntries, runLocal } from '../core/train/run.ts';
+import { runPass } from '../core/train/pass.ts';
+import { countEntries } from '../core/train/run.ts';
 import { countLocalRows, storageCode } from '../core/parallel/rows.ts';
 import { partitionGroups, rankBytes, alignPartitionRows, type Groups } from './groups.ts';
 import {
@@ -263,7 +264,7 @@ export async function scoreRows(
   const isInPlace = data.storage === 'f32' && data.spill === undefined && encodings === undefined;
   const stepNs =
     visits * visitNs + entryNs * Math.min(entries, isInPlace ? visits * visitReads : Infinity);
-  return runLocal(session, treesScore, { data, options, stepNs });
+  return runPass(session, treesScore, { data, options, stepNs });
 }
 
 /** The predicted numbers of this host's rows, without a copy. */

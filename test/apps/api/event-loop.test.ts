@@ -135,7 +135,7 @@ test('many calls share one listener of a signal, and an estimator obeys its own 
 });
 
 test('small predictions do not wait behind a fit on all cores, whether they run on threads or not', async () => {
-  const inputs = createInputs(4 * limits.inlineRowsMax, folder);
+  const inputs = createInputs(2 * limits.inlineRowsMax, folder);
   const [X, y] = inputs.forms.nested() as [number[][], number[]];
   const model = await new P.GaussianNB().fit(X, y);
   const stop = new AbortController();

@@ -6,13 +6,21 @@ import {
   close,
   LogisticRegression,
   KNeighborsClassifier,
+  FMClassifier,
+  GaussianMixture,
+  GaussianNB,
+  MLPClassifier,
+  PCA,
+  RandomForestRegressor,
+  Ridge,
+  SVC,
 } from '../../../src/index.ts';
 
-const rows = Array.from({ length: 100 }, (_, i) => ({
+const rows = Array.from({ length: 200 }, (_, i) => ({
   x: i % 9 === 0 ? null : Math.sin(i),
   isNew: i % 3 === 0,
   // The last batch has a cell that must be parsed.
-  size: i === 99 ? '4.5' : i % 7,
+  size: i === 199 ? '4.5' : i % 7,
   city: `c${i % 5}`,
   y: Math.sin(i) + Math.sin(i * i) > 0 ? 'yes' : 'no',
 }));
@@ -34,9 +42,34 @@ test('a small batch starts no thread, survives invalid rows, and lets the event 
       await model.predict([{ other: 1 } as never]).catch((error: unknown) => error),
       Error,
     );
-    const batches = [rows.slice(0, 1), rows.slice(1, 65), rows.slice(65)];
+    const batches = [rows.slice(0, 1), rows.slice(1, 129), rows.slice(129)];
     const found = await Promise.all(batches.map((batch) => model.predictProba(batch)));
     assert.equal([found.flat(), threads, turns], [expected[i], 0, i + 1]);
+  }
+});
+
+test('every pass that is called without a run gives the bits of a large batch', async () => {
+  const X = rows.map((_, i) => Array.from({ length: 13 }, (_, j) => Math.sin(i * (j + 1))));
+  const [numbers, labels] = [X.map(([a, b]) => a! * b! + a!), rows.map(({ y }) => y)];
+  const options = { threads: 1 };
+  const predictors: Record<string, (batch: number[][]) => Promise<unknown[]>> = {};
+  for (const Classifier of [GaussianNB, MLPClassifier, FMClassifier]) {
+    const model = await new Classifier({ ...options }).fit(X, labels);
+    predictors[Classifier.name] = (batch) => model.predictProba(batch);
+  }
+  for (const Regressor of [RandomForestRegressor, Ridge]) {
+    const model = await new Regressor(options).fit(X, numbers);
+    predictors[Regressor.name] = (batch) => model.predict(batch);
+  }
+  const svc = await new SVC(options).fit(X, labels);
+  const pca = await new PCA({ ...options, nComponents: 3 }).fit(X);
+  const mixture = await new GaussianMixture({ ...options, nComponents: 2 }).fit(X);
+  predictors['SVC'] = (batch) => svc.predict(batch);
+  predictors['PCA'] = (batch) => pca.transform(batch);
+  predictors['GaussianMixture'] = (batch) => mixture.predictProba(batch);
+  for (const [name, predict] of Object.entries(predictors)) {
+    const batches = await Promise.all([X.slice(0, 1), X.slice(1, 98), X.slice(98)].map(predict));
+    assert.equal(batches.flat(), await predict(X), name);
   }
 });
 

@@ -153,6 +153,7 @@ export function takeSession(
   return whenReady(sharedHostPool.take(exits, hostRequest, signal), (host): Session => ({
     host,
     byWork: options.threads === undefined,
+    isInline,
     world: host.world,
     signal,
     onProgress: (_, values) => reportProgress(values),

@@ -1,35 +1,45 @@
 // For a few rows, messages to threads and profiling a table take far longer than the prediction, so both are skipped.
 import { limits } from '../../../base/limits.ts';
+import { upTo } from '../../../base/lists.ts';
 import { hasThresholds } from '../../../data/cells/thresholds.ts';
 import type { Preprocessing } from '../../../data/preprocessing.ts';
 import type { FeatureColumn, NumberColumn } from '../../../engine/dataset/schema.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
 import { createRowEncoder } from '../../../models/anywhere/rows.ts';
 import { hasNamedFeatures } from '../../../models/anywhere/samples.ts';
+import type { EncodedRow } from '../../../models/core/predict/sparse-row.ts';
 import { traits } from '../../../models/traits/by-model.ts';
 import type { Fitted } from './fitted.ts';
 import type { InputData } from '../inputs/input-types.ts';
 import { countMatrixRows, type Numbers, type SparseMatrix } from '../inputs/matrix.ts';
 import { isMatrix } from '../inputs/rows.ts';
 
+/** A row's path through a tree takes about as long as reading this many parameters of a linear model. */
+const treeReads = 64;
+
 /** True if a prediction takes a few milliseconds at most. */
-export function isSmallBatch({ model, tensors }: Fitted, X: InputData['X']): boolean {
+export function isSmallBatch(fitted: Fitted, X: InputData['X']): boolean {
+  const { model, tensors, facts } = fitted;
   const rows = Array.isArray(X) ? X.length : isMatrix(X) ? countMatrixRows(X) : Infinity;
   const parameters = tensors.reduce((sum, { values }) => sum + values.length, 0);
+  const { trees } = facts as { readonly trees?: unknown };
+  const reads = typeof trees === 'number' ? Math.min(parameters, treeReads * trees) : parameters;
   return (
     !traits[model]?.reusesParameters &&
     rows <= limits.inlineRowsMax &&
-    rows * parameters <= limits.inlineWorkMax
+    Math.max(parameters, rows * reads) <= limits.inlineWorkMax
   );
 }
 
-/** True if a cell needs no parsing, and cannot be an error. */
-function isPlainCell(feature: FeatureColumn, cell: unknown): boolean {
-  if (feature.part || feature.aside || 'offset' in feature) return false;
-  if (feature.kind === 'truth') return cell === null || typeof cell === 'boolean';
+/** Returns a test for the cells that need no parsing, and cannot be an error. */
+function createPlainCellTest(feature: FeatureColumn): (cell: unknown) => boolean {
+  if (feature.part || feature.aside || 'offset' in feature) return () => false;
+  if (feature.kind === 'truth') return (cell) => cell === null || typeof cell === 'boolean';
   if (feature.kind === 'number')
-    return cell === null || (typeof cell === 'number' && Number.isFinite(Math.fround(cell)));
-  return 'categories' in feature && (cell === null || feature.categories.includes(cell as string));
+    return (cell) =>
+      cell === null || (typeof cell === 'number' && Number.isFinite(Math.fround(cell)));
+  const known = new Set<unknown>('categories' in feature ? [null, ...feature.categories] : []);
+  return (cell) => known.has(cell);
 }
 
 function dropThresholds(feature: FeatureColumn): FeatureColumn {
@@ -37,13 +47,18 @@ function dropThresholds(feature: FeatureColumn): FeatureColumn {
   return others;
 }
 
-function toSparse(rows: readonly ArrayLike<number>[], columns: number): SparseMatrix {
+function toSparse(
+  rows: readonly Row[],
+  encode: (row: Row) => EncodedRow,
+  columns: number,
+): SparseMatrix {
   const [rowStart, index, value]: [number[], number[], number[]] = [[0], [], []];
   for (const row of rows) {
-    for (let j = 0; j < columns; j++) {
-      if (row[j] === 0) continue;
+    const x = encode(row);
+    for (const j of x.nonzeros ?? upTo(columns)) {
+      if (x[j] === 0) continue;
       index.push(j);
-      value.push(row[j]!);
+      value.push(x[j]!);
     }
     rowStart.push(index.length);
   }
@@ -61,14 +76,16 @@ export function createBatchEncoder({
   if (!hasNamedFeatures(schema) || storage === 'u8' || hasRemainders) return () => undefined;
   // The matrix is rounded by the thresholds, which must happen only once.
   const unrounded = { ...schema, features: schema.features.map(dropThresholds) };
-  const encode = createRowEncoder(unrounded, columns, { hasRemainders: hasThresholds(schema) });
+  const encode = createRowEncoder(unrounded, columns, {
+    hasRemainders: hasThresholds(schema),
+    isTransient: storage === 'csr',
+  });
+  const tests = schema.features.map(createPlainCellTest);
   const isPlain = (row: Row | null) =>
-    row?.constructor === Object &&
-    schema.features.every((feature) => isPlainCell(feature, row[feature.name]));
+    row?.constructor === Object && schema.features.every(({ name }, i) => tests[i]!(row[name]));
   return (X) => {
     if (!Array.isArray(X) || isMatrix(X) || !Array.from(X as Row[]).every(isPlain))
       return undefined;
-    const rows = (X as Row[]).map(encode);
-    return storage === 'csr' ? toSparse(rows, columns) : rows;
+    return storage === 'csr' ? toSparse(X as Row[], encode, columns) : (X as Row[]).map(encode);
   };
 }

@@ -74,6 +74,8 @@ export type Session = {
    * Absent: all threads work.
    */
   readonly byWork?: boolean | undefined;
+  /** Set for a prediction that is short enough to block the caller's thread. */
+  readonly isInline?: boolean;
   /** This host trains by itself, with a `world` of its own, while the job's other hosts wait. */
   readonly isLocal?: boolean;
   /** Present if the job's state is saved during the training. */

@@ -505,7 +505,14 @@ export class Solver<
       );
     const isReplicable = (setup: SolverSetup<Options>) =>
       this.#definition.hasReplicableDriver?.(setup) === true;
-    return { ...program, termBytes, ...withReplicableSchedule(isReplicable) };
+    /** See ../train/pass.ts. */
+    const driveDirectly = (base: TypedPushContext<Options, unknown, Layout>) => {
+      const ctx = this.#extendWorker(base) as never;
+      const calls = drive(ctx);
+      for (let step = calls.next(); step.done !== true;)
+        step = calls.next(step.value.map((call) => this.#tasks.get(call.task)!(ctx, call)));
+    };
+    return { ...program, termBytes, driveDirectly, ...withReplicableSchedule(isReplicable) };
   }
 
   /** What the programs without a driver have in common. */

@@ -6,7 +6,8 @@ import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import { unpackBytes } from '../../core/parallel/rows.ts';
 import type { Predictions } from '../../core/predict/predictions.ts';
-import { countEntries, runLocal } from '../../core/train/run.ts';
+import { runPass } from '../../core/train/pass.ts';
+import { countEntries } from '../../core/train/run.ts';
 import {
   predictFromScores,
   readClassPredictions,
@@ -98,7 +99,7 @@ export async function predictFm(
     before: tensorAddress(model, 'before'),
   };
   const stepNs = countEntries(data) * options.outputs * nComponents;
-  const result = await runLocal(session, fmPredict, { data, options, stepNs });
+  const result = await runPass(session, fmPredict, { data, options, stepNs });
   if (classes.length > 0) return readClassPredictions(result, classes);
   return { kind: 'numbers', values: Float32Array.from(result.buffers.numbers) };
 }

@@ -11,7 +11,7 @@ import type { ClassPredictions } from '../../core/predict/predictions.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import { viewOffsets } from '../../core/prepare/row-columns.ts';
 import { countWeights } from '../../core/prepare/sample-weights.ts';
-import { runLocal } from '../../core/train/run.ts';
+import { runPass } from '../../core/train/pass.ts';
 import type { ClassifierFacts } from './facts.ts';
 import { loadSoftmax, locateWeights, predictSoftmax, type WeightAddresses } from './predict.ts';
 import { linearScore } from './score.ts';
@@ -37,7 +37,7 @@ export async function forEachClassScores(
     intercept: 0,
     models: { intercepts, to, rowBytes: 4 * width },
   };
-  await runLocal(session, linearScore, { data, options });
+  await runPass(session, linearScore, { data, options });
   const visiting = forEachInSteps(rows, cellCost * width, (row) => {
     // A two-class model may store weights for the second class only.
     const scores = width === 1 ? [0] : [];

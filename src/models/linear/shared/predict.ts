@@ -5,7 +5,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel, ColumnFacts } from '../../core/model.ts';
 import type { ClassPredictions } from '../../core/predict/predictions.ts';
-import { runLocal } from '../../core/train/run.ts';
+import { runPass } from '../../core/train/pass.ts';
 import { mlrEvaluate, type MlrEvaluateOptions } from '../mlr/evaluate.ts';
 import { mlrShape } from '../mlr/shape.ts';
 import type { ClassifierFacts } from './facts.ts';
@@ -54,7 +54,7 @@ export const loadSoftmax = (
 
 /** Evaluates this host's rows, in a single-host run. */
 async function evaluateLocal(session: Session, data: Samples, options: MlrEvaluateOptions) {
-  const run = await runLocal(session, mlrEvaluate, { data, options });
+  const run = await runPass(session, mlrEvaluate, { data, options });
   const [loss = 0, known = 0, wrong = 0] = run.buffers.sums;
   return { run, sums: { loss, known, wrong } };
 }

@@ -6,7 +6,7 @@ import type { FitResult, Train } from '../../core/train/fit-result.ts';
 import type { Session, TrainedModel, ColumnFacts } from '../../core/model.ts';
 import type { Metrics } from '../../core/options/options.ts';
 import type { NumberPredictions } from '../../core/predict/predictions.ts';
-import { runLocal } from '../../core/train/run.ts';
+import { runPass } from '../../core/train/pass.ts';
 import { readExposures } from '../../core/prepare/row-columns.ts';
 import { computeIntervalBounds } from '../../core/predict/error-interval.ts';
 import { scoreToPrediction } from '../one-row.ts';
@@ -19,7 +19,7 @@ import { linearScore, scoreFewRows, type LinearScoreOptions } from './score.ts';
 import type { RegressionFacts, UnsavedRegressionFacts } from './facts.ts';
 
 async function scoreLocal(session: Session, options: LinearScoreOptions, data: Samples) {
-  const runResult = await runLocal(session, linearScore, { data, options });
+  const runResult = await runPass(session, linearScore, { data, options });
   const [errors = 0, labels = 0, squares = 0] = runResult.buffers.sums;
   return { sums: { errors, labels, squares }, scores: runResult.buffers.scores };
 }

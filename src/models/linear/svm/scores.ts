@@ -1,7 +1,7 @@
 // Computes the machines' scores for each row. calibrate.ts and couple.ts use them as the features for fitting a map.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
-import { runLocal } from '../../core/train/run.ts';
+import { runPass } from '../../core/train/pass.ts';
 import type { WeightAddresses } from '../shared/predict.ts';
 import { linearScore } from '../shared/score.ts';
 import { align } from '../../../engine/memory/address.ts';
@@ -32,7 +32,7 @@ export async function computeMachineScores(
     );
   const intercepts = [...arena.f32.subarray(intercept / 4, intercept / 4 + width)];
   const models = { intercepts, to: scores + data.first * rowBytes, rowBytes };
-  await runLocal(session, linearScore, { data, options: { weights, intercept: 0, models } });
+  await runPass(session, linearScore, { data, options: { weights, intercept: 0, models } });
   arena.release(mark);
   return scores;
 }

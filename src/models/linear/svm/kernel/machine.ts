@@ -12,6 +12,7 @@ import { tensorAddress } from '../../../core/warm-start/warm-start-checks.ts';
 import type { FitResult } from '../../../core/train/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest, ColumnFacts } from '../../../core/model.ts';
 import type { OptionValues } from '../../../core/options/options.ts';
+import { runPass } from '../../../core/train/pass.ts';
 import { runLocal } from '../../../core/train/run.ts';
 import { computeMeanAndStdDev } from '../../../core/parallel/moments.ts';
 import { appendPointsProgram, type Scaling } from '../../../core/parallel/points.ts';
@@ -101,7 +102,7 @@ export async function computeRbfFeatures(
   data: Samples,
   points: Omit<WhitenedPoints, 'inverse'>,
 ): Promise<Samples> {
-  const run = await runLocal(session, rbfRows, { data, options: points });
+  const run = await runPass(session, rbfRows, { data, options: points });
   const stride = rbfStride(points.count);
   let at = run.buffers.features.byteOffset;
   const blocks = data.blocks.map((block) => {
