@@ -1,5 +1,5 @@
 // Products of square matrices beside OpenBLAS with AVX2, on one thread. The programs take short turns, and each ratio is
-// the median of the turns. Wide tiles need Node.js 24 or later, and PERPETUUM_WIDE_TILES=on.
+// the median of the turns. Wide tiles need a processor with AVX2.
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { createMemory } from '../src/engine/memory/arena.ts';

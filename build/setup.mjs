@@ -35,17 +35,9 @@ export function defineVersion() {
 /** File with the process id of `npm start`, from the end of its first training on. */
 export const startPidFile = join(root, 'build/wasm/starting.pid');
 
-/** True if `version` is in `engines` of package.json, whose ranges are ^MAJOR.MINOR or >=MAJOR.MINOR. */
-function isInEngines(version, engines) {
-  const [major, minor] = version.split('.').map(Number);
-  return [...engines.matchAll(/(\^|>=)(\d+)\.(\d+)/g)].some(([, sign, first, second]) =>
-    major === Number(first) ? minor >= Number(second) : sign === '>=' && major > Number(first),
-  );
-}
-
 function requireNode() {
   const { engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  if (isInEngines(process.versions.node, engines.node)) return;
+  if (parseInt(process.versions.node) >= Number(engines.node.replace('>=', ''))) return;
   console.error(
     `perpetuum needs Node ${engines.node}, this is ${process.versions.node}. ` +
       'Install a current Node and run the same command again.',
@@ -53,13 +45,8 @@ function requireNode() {
   process.exit(2);
 }
 
-/** Node 20 keeps relaxed SIMD behind an option. */
-export const featureOptions = process.versions.node.startsWith('20.')
-  ? ['--experimental-wasm-relaxed-simd']
-  : [];
-
 /** Node's options for benchmarks. */
-export const nodeOptions = ['--enable-source-maps', ...featureOptions];
+export const nodeOptions = ['--enable-source-maps'];
 
 const stampPath = (folder) => join(folder, 'node_modules', '.perpetuum-lock');
 

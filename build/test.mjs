@@ -10,9 +10,8 @@
 //   --wine           runs the selected files on Node.js for Windows, under Wine; --all does so for a few
 //   --record         also writes each file's processor time to test/durations.json, and what it runs to test/coverage.tsv
 import { availableParallelism } from 'node:os';
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { root, setup, setupLongTests, setupTests } from './setup.mjs';
+import { setup, setupLongTests, setupTests } from './setup.mjs';
 import { engineCheck, listChecks } from './tests/checks.mjs';
 import { durations, recordDurations, sumSeconds } from './tests/durations.mjs';
 import { countTests, mapToSources, resetChildCpuSeconds, runNode } from './tests/process.mjs';
@@ -69,8 +68,6 @@ const { bundleTests, listLeanFlags, listTestArguments, probePackage } =
   await import('./tests/bundle.mjs');
 const { recordCoverage } = await import('./tests/coverage.mjs');
 const { findNeeds, listBenchmarks, listTests, usesNpm } = await import('./tests/files.mjs');
-const { importSource } = await import('./bundles/import-source.mjs');
-const { v8Flags } = await importSource(join(root, 'src/jobs/launcher/fork-host.ts'));
 
 const isEditLoop = options.only !== undefined || options.changed;
 const isQuickTier = !(isEditLoop || options.engine || options.rest || options.full || options.all);
@@ -133,7 +130,7 @@ async function runCheck(name, arguments_) {
 
 async function runFile(test) {
   const { name } = test;
-  const arguments_ = [...v8Flags, ...listLeanFlags(test), ...listTestArguments(test)];
+  const arguments_ = [...listLeanFlags(test), ...listTestArguments(test)];
   const environment = { ...test.environment, ...probes?.start(name) };
   const result = await (options.all
     ? runNode(name, arguments_, 20 * fileTimeoutMs, { ...environment, TEST_ALL: '1' })

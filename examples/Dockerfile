@@ -1,6 +1,6 @@
 # An image of Perpetuum, for `docker run` and `perpetuum launch --kubernetes`.
 # The build context is the package's folder: node_modules/perpetuum, or a clone after `npm run build`.
-FROM node:22-slim
+FROM node:26-slim
 # In /node_modules, so that a custom algorithm in any folder can import 'perpetuum'.
 WORKDIR /node_modules/perpetuum
 COPY package.json LICENSE NOTICE ./

@@ -16,7 +16,7 @@ jobs:
       # Its npm, 11.5.1 or newer, publishes without a token.
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           check-latest: true
       - name: The tag is the version of package.json
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"

@@ -1,4 +1,4 @@
-# The whole suite on every system and Node that the package runs on.
+# The whole suite on every system that the package runs on.
 name: test
 on:
   push:
@@ -18,22 +18,21 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm audit --package-lock-only --include=dev
   test:
-    name: ${{ matrix.system }}, Node ${{ matrix.node }}
+    name: ${{ matrix.system }}
     runs-on: ${{ matrix.system }}
     timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
         system: [ubuntu-24.04, ubuntu-24.04-arm, macos-latest, windows-latest]
-        node: [20, 22, 24, 26]
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
           cache-dependency-path: '**/package-lock.json'
       # Tests of several hosts give each an address of the loopback; macOS has but one.

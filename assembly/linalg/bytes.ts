@@ -9,11 +9,8 @@ import { hsum } from '../simd';
 import { createRounder, sumError } from './quantized';
 import { multiplyRows, SEPARATE } from './tile';
 
-/** Address of a word after WIDE_TILES_AT, in which the host sets these flags. */
+/** Address of a word after WIDE_TILES_AT, which is 1 if bytes are preferred to 16 bits. */
 @binding const BYTE_PRODUCTS_AT: usize = 516;
-@binding const PREFERS_BYTES: i32 = 1;
-/** Without it, products of bytes that another host has chosen are emulated. */
-@binding const HAS_BYTE_INSTRUCTION: i32 = 2;
 /** With more values, a product could overflow. */
 const MAX_VALUES: i32 = 65536;
 /** Smaller vectors are quantized as if they had this largest value, so that products of steps do not underflow. */
@@ -36,7 +33,7 @@ export class ByteTerms {
 // @ts-ignore: decorator
 @inline
 export function hasByteProducts(d: i32): bool {
-  return ASC_FEATURE_RELAXED_SIMD && (load<i32>(BYTE_PRODUCTS_AT) & PREFERS_BYTES) != 0 && d <= MAX_VALUES;
+  return ASC_FEATURE_RELAXED_SIMD && load<i32>(BYTE_PRODUCTS_AT) != 0 && d <= MAX_VALUES;
 }
 
 /** The largest magnitude in a padded vector. Non-negative floats are ordered like their bits. */
@@ -76,12 +73,12 @@ export function quantizeToBytes(bytes: usize, offset: i32, x: usize, to: usize, 
   terms.excess = PANEL_OFFSET * (i32x4.extract_lane(sums, 0) + i32x4.extract_lane(sums, 1));
 }
 
-/** `multiplyPanels` for vectors of `bytes` bytes, a multiple of 4. */
+/** `multiplyPanels` for vectors of `bytes` bytes, a multiple of 4. Without relaxed SIMD, it emulates what another host has chosen. */
 export function multiplyBytePanels(
   bytes: usize, a: usize, b: usize, c: usize, d: usize, count: i32, panel: usize, panelBytes: usize, outBytes: usize,
   out: usize,
 ): void {
-  if (ASC_FEATURE_RELAXED_SIMD && (load<i32>(BYTE_PRODUCTS_AT) & HAS_BYTE_INSTRUCTION) != 0) {
+  if (ASC_FEATURE_RELAXED_SIMD) {
     multiplyRows<i8, i8>(SEPARATE, 0, 4, <usize>count << 5, a, b, c, d, 0, 4, bytes, panel, 32, panelBytes, outBytes, out);
   } else multiplyRows<i8, u8>(SEPARATE, 0, 4, <usize>count << 5, a, b, c, d, 0, 4, bytes, panel, 32, panelBytes, outBytes, out);
 }

@@ -18,7 +18,7 @@ export async function importSource(path, define = {}, plugins = []) {
     entryPoints: [path],
     bundle: true,
     write: false,
-    target: 'node20',
+    target: 'node26',
     format: 'esm',
     platform: 'node',
     define,

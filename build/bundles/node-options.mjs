@@ -26,7 +26,7 @@ export function createNodeOptions(outdir) {
     outdir,
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     sourcemap: true,
     sourcesContent: false,
     // Every thread keeps the text of its bundle in memory. Names stay as they are, for stacks and profiles.

@@ -7,8 +7,7 @@
 //
 // A process or thread begins with a small file, which starts slow things (a process, a thread) and then loads one script
 // with V8's code cache (src/base/code-cache.ts). The small files of hosts and threads are CommonJS, which starts sooner
-// than ES modules do. The loader's must be: piscina `require`s it, and on Node 20, ending a thread during the `require`
-// of an ES module aborts the process.
+// than ES modules do.
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';

@@ -14,12 +14,6 @@ function acceptEveryRealm(source) {
 const patches = [
   // src/data/convert/tables/parquet-pages.ts takes only LZ4 from this package.
   [/hyparquet-compressors.src.index\.js$/, () => "export * from './lz4.js';"],
-  // DuckDB writes the first value of a UINT32 page in DELTA_BINARY_PACKED as an unsigned number, whose zigzag code has
-  // 33 bits. hyparquet reads that many only for the deltas.
-  [
-    /hyparquet.src.delta\.js$/,
-    (source) => source.replace('value = readZigZag(', 'value = readZigZagInt33('),
-  ],
   // webpack removes this import of `createRequire`, and leaves its call. The bundle has its own `require`.
   [/fflate.esm.index\.mjs$/, (source) => source.replace(/^.*\bcreateRequire\b.*$/gm, '')],
   // The image decoders are given their modules, but name files for them, which webpack would look for.
@@ -30,11 +24,6 @@ const patches = [
         .replace(/new URL\(("\w+\.wasm"),import\.meta\.url\)\.href/, '$1')
         .replace(/if\(import\.meta\.url===undefined\)\{[^}]*\}/, '')
         .replace('import.meta.url', '""'),
-  ],
-  // On Node 20 the AWS SDK warns that its later versions need a newer Node, which is not our users' concern.
-  [
-    /@aws-sdk.*emitWarningIfUnsupportedVersion\.js$/,
-    (source) => source.replace('warningEmitted: false', 'warningEmitted: true'),
   ],
   // The AWS command line also knows this name.
   [
@@ -61,9 +50,6 @@ export const packagePatches = {
       return contents === source ? undefined : { contents };
     };
     onLoad({ filter }, edit);
-    onLoad(
-      { filter: /(@aws-sdk.*UnsupportedVersion|@smithy.*get(ProfileName|HomeDir))\.js$/ },
-      edit,
-    );
+    onLoad({ filter: /@smithy.*get(ProfileName|HomeDir)\.js$/ }, edit);
   },
 };

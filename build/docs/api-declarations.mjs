@@ -122,15 +122,13 @@ function formatSignature(checker, signature) {
     const list = shown.join(', ');
     return `${formatTypeParameters(node)}(${list}): ${formatNode(node.type)}`;
   }
-  return (
-    cleanSource(checker.signatureToString(signature, undefined, formatFlags))
-      .replace(/^new /, '')
-      // An estimator's constructor, without what only tells the compiler about columns.
-      .replace(/^<Value = never>(.*): Configured<(.*), Value>$/, '$1: $2')
-      .replace(/ColumnOptions<\w+, Value> \| | \| ColumnOptions<\w+, Value>/, '')
-      .replaceAll(/(?<=\(|, )\{ [^{}]* \}(?=\??:)/g, 'options')
-      .replaceAll(/ \| undefined(?=[,)])/g, '')
-  );
+  return cleanSource(checker.signatureToString(signature, undefined, formatFlags))
+    .replace(/^new /, '')
+    // An estimator's constructor, without what only tells the compiler about columns.
+    .replace(/^<Value = never>(.*): Configured<(.*), Value>$/, '$1: $2')
+    .replace(/ColumnOptions<\w+, Value> \| | \| ColumnOptions<\w+, Value>/, '')
+    .replaceAll(/(?<=\(|, )\{ [^{}]* \}(?=\??:)/g, 'options')
+    .replaceAll(/ \| undefined(?=[,)])/g, '');
 }
 
 const formatSignatures = (checker, type, kind) =>

@@ -2,7 +2,7 @@
 //
 // The tests of a top-level folder share one bundle, since each would otherwise have its own copy of the library. A
 // process still evaluates only one of them: `node build/test/run-test.cjs data-fuzz`. It loads the bundle with V8's code
-// cache, because parsing megabytes takes longer than most unit tests. ES modules have no such cache in Node 20.
+// cache, because parsing megabytes takes longer than most unit tests.
 import { rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';

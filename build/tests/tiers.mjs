@@ -66,11 +66,6 @@ const exclusive = ['jobs-gigabytes', 'tools-profiler-custom-kernel'];
 export const runsAlone = ({ name }) => exclusive.includes(name);
 
 /** Files that `npm run test:all` also runs on Node.js for Windows, under Wine. */
-const platforms = [
-  'apps-cli-node-versions',
-  'apps-cli-outputs',
-  'apps-cli-platform',
-  'jobs-identity',
-];
+const platforms = ['apps-cli-outputs', 'apps-cli-platform', 'jobs-identity'];
 
 export const isAboutPlatforms = ({ name }) => platforms.includes(name);

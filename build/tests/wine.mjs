@@ -8,7 +8,7 @@ import { root } from '../setup.mjs';
 function installWindowsNode(folder) {
   const prefix = join(folder, 'node');
   const source = ['--override-channels', '-c', 'conda-forge', '--platform', 'win-64', '--no-deps'];
-  const words = ['create', '-q', '-y', '-p', prefix, ...source, 'nodejs=22'];
+  const words = ['create', '-q', '-y', '-p', prefix, ...source, 'nodejs=26'];
   const { error, status, stderr } = spawnSync('micromamba', words, { encoding: 'utf8' });
   if (error !== undefined) return undefined;
   if (status !== 0) throw new Error(`micromamba: ${stderr}`);

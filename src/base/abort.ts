@@ -17,7 +17,7 @@ function notifyListeners(this: AbortSignal): void {
 
 /**
  * Calls `listener` when a caller's signal fires, or at once if it has. Returns a function that stops listening. All
- * listeners share one of the signal, since Node warns of a leak above ten; `AbortSignal.any` really leaks in Node 20.
+ * listeners share one of the signal, since Node warns of a leak above ten.
  */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
   if (signal?.aborted) listener();

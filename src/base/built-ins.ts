@@ -14,11 +14,11 @@ export const readArrayTag = (value: unknown): string | undefined =>
 
 type ViewType = new (buffer: ArrayBuffer) => ArrayBufferView;
 
-/** The class of a tag of `readArrayTag`. @throws Error if this runtime lacks it, as Node.js 22 does Float16Array */
+/** The class of a tag of `readArrayTag`. @throws Error if this runtime lacks it */
 export function findViewType(tag: string): ViewType {
   const type = /^(\w+Array|DataView)$/.test(tag) && (Reflect.get(globalThis, tag) as ViewType);
   if (type) return type;
-  throw new Error(`this version of Node.js has no ${tag}: use the same one for the whole run`);
+  throw new Error(`this runtime has no ${tag}: use the same one for the whole run`);
 }
 
 export const isUint8Array = (value: unknown): value is Uint8Array =>

@@ -3,7 +3,6 @@
 //
 // The cache lies beside the script. Its name includes that hash, the V8 version and the kind of process, since V8 rejects
 // a cache made with other flags. No cache is written in a read-only or temporary folder.
-/// <reference lib="es2024.arraybuffer" />
 import {
   accessSync,
   closeSync,

@@ -4,7 +4,7 @@
 export const revectorizerFlag = '--experimental-wasm-revectorize';
 
 /** Major versions of Node.js on which the flag leaves all kernels' results bit-identical: test/kernels/revectorized.test.ts. */
-export const testedNodeVersions: readonly number[] = [24, 26];
+export const testedNodeVersions: readonly number[] = [26];
 
 export const wideTilesVariable = 'PERPETUUM_WIDE_TILES';
 
@@ -16,13 +16,8 @@ export const readWideTilesSetting = (): string | undefined =>
 export const writeWideTilesSetting = (setting: string): void =>
   void (process.env[wideTilesVariable] = setting);
 
-/** NaN in a browser. */
-export const getNodeVersion = () => Number.parseInt(process.versions?.node);
-
-/** Earlier versions accept the flag, but gain nothing from it. */
 const hasRevectorizer = () =>
   process.arch === 'x64' &&
-  getNodeVersion() >= testedNodeVersions[0]! &&
   Boolean(Reflect.get(process.config.variables, 'v8_enable_wasm_simd256_revec'));
 
 /** True if this process was started with the flag, and V8 acts on it. Browsers have no `execArgv`. */
@@ -31,7 +26,7 @@ export const isRevectorizing = (): boolean =>
 
 /** True if this Node.js is one whose processes may get the flag. */
 export const canRevectorize = (): boolean =>
-  hasRevectorizer() && testedNodeVersions.includes(getNodeVersion());
+  hasRevectorizer() && testedNodeVersions.includes(Number.parseInt(process.versions.node));
 
 /** Flags belong to the whole process, so only its main thread changes them. */
 export const canRevectorizeModule = (): boolean =>

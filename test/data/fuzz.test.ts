@@ -1,5 +1,5 @@
 // Fuzzing: any input either loads or fails with a data error, never an internal one.
-import { assertAsyncProperty, fc } from '../helpers/properties.ts';
+import { assertSlowProperty, fc } from '../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { idxFile } from '../helpers/data-oracle.ts';
@@ -96,8 +96,8 @@ const chunk = fc.constantFrom(7, 64, 1000);
 for (const [format, text] of Object.entries(seeds)) {
   test(`${format}: a mutated file loads or fails with a position`, async () => {
     const encoding = format === 'idx' ? 'latin1' : 'utf8';
-    await assertAsyncProperty(
-      fc.asyncProperty(edits, chunk, fc.boolean(), (changes, chunkBytes, gzip) =>
+    await assertSlowProperty(
+      fc.property(edits, chunk, fc.boolean(), (changes, chunkBytes, gzip) =>
         check(Buffer.from(mutate(text, changes), encoding), format, chunkBytes, gzip),
       ),
       { numRuns },
@@ -111,10 +111,8 @@ for (const [format, text] of Object.entries(seeds)) {
         .string({ unit: fc.constantFrom(...'0123456789 :,.\n\r\t-+e"#'), maxLength: 200 })
         .map((text) => Buffer.from(text)),
     );
-    await assertAsyncProperty(
-      fc.asyncProperty(random, chunk, (bytes, chunkBytes) =>
-        check(bytes, format, chunkBytes, false),
-      ),
+    await assertSlowProperty(
+      fc.property(random, chunk, (bytes, chunkBytes) => check(bytes, format, chunkBytes, false)),
       { numRuns, examples: [[Uint8Array.of(0x1f, 0x8b), 7]] },
     );
   });
@@ -129,8 +127,8 @@ test('every text of one or two tokens loads or fails with a position', async () 
 });
 
 test('plain and gzip give the same data or the same error, at any chunk size', async () => {
-  await assertAsyncProperty(
-    fc.asyncProperty(edits, chunk, chunk, async (changes, one, other) => {
+  await assertSlowProperty(
+    fc.property(edits, chunk, chunk, async (changes, one, other) => {
       const text = mutate(seeds.libsvm.repeat(5), changes);
       const answer = async (content: string | Uint8Array, chunkBytes: number) => {
         const path = put(host, content, 'same.data');

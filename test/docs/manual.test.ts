@@ -15,7 +15,6 @@ import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { formatResult } from '../../src/apps/cli/result.ts';
 import { isAddress } from '../../src/base/files/address.ts';
 import type { JobDone, JobEvent } from '../../src/jobs/job.ts';
-import { relaxedSimd, v8Flags } from '../../src/jobs/launcher/fork-host.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { listAvailableModels } from '../../src/apps/cli/program-options.ts';
 import { trainable as models } from '../helpers/registry.ts';
@@ -149,14 +148,9 @@ for (const folder of process.argv.slice(2)) {
 async function runPrograms(): Promise<void> {
   const runner = join(folder, 'run-programs.mjs');
   writeFileSync(runner, programRunner);
-  // Optimizing early costs these short programs more than it saves.
-  const flags = v8Flags.filter((flag) => flag !== relaxedSimd);
   for (let next = 0; next < programs.length;) {
     const batch = programs.slice(next, all ? next + 1 : undefined);
-    const { code, out, err } = await run(
-      [...flags, runner, ...batch.map(({ own }) => own)],
-      folder,
-    );
+    const { code, out, err } = await run([runner, ...batch.map(({ own }) => own)], folder);
     const outputs = out.split('\0').slice(0, batch.length);
     for (const [i, text] of outputs.entries()) {
       const isLast = i === outputs.length - 1;

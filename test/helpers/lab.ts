@@ -124,15 +124,17 @@ export class Lab {
   useByteProducts = (areFast: boolean) => setByteProducts(this.#memory, areFast);
 
   /** Runs a test on fresh memory, and returns the hash of all results that it has read. */
-  run(body: (lab: Lab) => void, isWide = usesWideTiles()): string {
+  async run(body: Body, isWide = usesWideTiles()): Promise<string> {
     this.reset();
     this.#results = createHash('sha1');
     setWideTiles(this.#memory, isWide);
     this.useByteProducts(false);
-    body(this);
+    await body(this);
     return this.#results.copy().digest('hex');
   }
 }
+
+type Body = (lab: Lab) => void | Promise<void>;
 
 /** The builds that this machine can run; reports missing ones. */
 export const variants: readonly KernelVariant[] = (() => {
@@ -149,20 +151,20 @@ const labs = (all || printsHashes ? variants : variants.slice(1, 2)).map(
 );
 
 /** Registers one test per build. With TEST_HASHES it prints the hash of its results, for revectorized.test.ts. */
-export function onEveryBuild(name: string, body: (lab: Lab) => void): void {
+export function onEveryBuild(name: string, body: Body): void {
   for (const lab of labs) {
-    test(`${name} (${lab.variant})`, () => {
-      const hash = lab.run(body);
+    test(`${name} (${lab.variant})`, async () => {
+      const hash = await lab.run(body);
       if (printsHashes) process.stdout.write(`\nHASH ${hash} ${name} (${lab.variant})\n`);
     });
   }
 }
 
 /** The same for a matrix product, whose results must be bit-identical with narrow and with wide tiles. */
-export function onEveryTile(name: string, body: (lab: Lab) => void): void {
-  onEveryBuild(name, (lab) => {
-    const narrow = lab.run(body, false);
-    assert.is(lab.run(body, true), narrow, 'wide tiles change the results');
+export function onEveryTile(name: string, body: Body): void {
+  onEveryBuild(name, async (lab) => {
+    const narrow = await lab.run(body, false);
+    assert.is(await lab.run(body, true), narrow, 'wide tiles change the results');
   });
 }
 

@@ -318,7 +318,7 @@ for (const [name, pushes] of Object.entries({ passes: 16, batches: 48 })) {
     }));
 }
 
-test("custom model: TypeScript runs on any Node.js through the project's esbuild, and errors name its lines", () =>
+test('custom model: TypeScript runs without a build, and errors name its lines', () =>
   withPrograms(async (folder) => {
     const code = `import { defineSamples } from 'perpetuum';
 import { half } from './half.ts';
@@ -338,12 +338,6 @@ export const program = defineSamples({
     const model = join(folder, 'typed.ts');
     const train = () =>
       trainSimulated(createJob(folder, 'line', { model, test: [] }), [1], noFaults);
-    if (!('typescript' in process.features && process.features.typescript !== false)) {
-      const refused = await train().then(String, String);
-      assert.match(refused, /Node\.js runs TypeScript from version 22\.18 on.*\nrun npm install/);
-      const compiler = join(packageFolder, 'node_modules/esbuild');
-      symlinkSync(compiler, join(folder, 'node_modules/esbuild'), 'junction');
-    }
     assert.is((await train()).done.metrics['sum'], 200);
     const failing = `// A compiler drops this line, and the type.
 type Never = never;

@@ -1,7 +1,7 @@
 // Hosts divide the memory of the machines and cgroups that they share, and each plans with its share.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../src/base/lists.ts';
@@ -28,7 +28,7 @@ const place = (
   })),
 });
 
-test('the hosts of a machine or cgroup never have more than it has, and one alone has all', () => {
+test('the hosts of a machine or cgroup never have more than it has, and one alone has all', async () => {
   const host = fc.tuple(
     fc.constantFrom('a', 'b'),
     fc.constantFrom('', 'x', 'y', 'xx', 'xy'),
@@ -51,7 +51,7 @@ test('the hosts of a machine or cgroup never have more than it has, and one alon
       }
     }
   };
-  fc.assert(fc.property(fc.array(host, { minLength: 1 }), limits, holds), { seed: 1 });
+  await fc.assert(fc.property(fc.array(host, { minLength: 1 }), limits, holds), { seed: 1 });
 });
 
 test('containers of one machine keep their own limits, and more threads get more', () => {

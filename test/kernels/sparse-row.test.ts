@@ -58,7 +58,7 @@ function merge(lab: Lab, isFloat: boolean, a: readonly Entry[], b: readonly Entr
   };
 }
 
-onEveryBuild('sparse_row_merge adds two rows and drops zeros (f32)', (lab) => {
+onEveryBuild('sparse_row_merge adds two rows and drops zeros (f32)', async (lab) => {
   const property = fc.property(arbitraryRow(float), arbitraryRow(float), (a, b) => {
     // Two terms at most: the f32 sum is the correctly rounded one.
     const rounded = [...sumColumns([...a, ...b], true)].map(
@@ -76,10 +76,10 @@ onEveryBuild('sparse_row_merge adds two rows and drops zeros (f32)', (lab) => {
       'values',
     );
   });
-  assertProperty(property, { seed, numRuns: 300 });
+  await assertProperty(property, { seed, numRuns: 300 });
 });
 
-onEveryBuild('sparse_row_merge adds two rows and drops zeros (i32, wrapping)', (lab) => {
+onEveryBuild('sparse_row_merge adds two rows and drops zeros (i32, wrapping)', async (lab) => {
   const property = fc.property(arbitraryRow(integer), arbitraryRow(integer), (a, b) => {
     const want = [...sumColumns([...a, ...b], false)].filter(([, sum]) => sum.value !== 0);
     const got = merge(lab, false, a, b);
@@ -92,7 +92,7 @@ onEveryBuild('sparse_row_merge adds two rows and drops zeros (i32, wrapping)', (
       want.map(([, sum]) => sum.value),
     );
   });
-  assertProperty(property, { seed, numRuns: 300 });
+  await assertProperty(property, { seed, numRuns: 300 });
 });
 
 onEveryBuild(
@@ -146,13 +146,13 @@ function checkSorted(lab: Lab, isFloat: boolean, entries: readonly Entry[]) {
   );
 }
 
-onEveryBuild('entries_sort sorts by column and sums duplicates (f32 and i32)', (lab) => {
+onEveryBuild('entries_sort sorts by column and sums duplicates (f32 and i32)', async (lab) => {
   const reals = fc.property(arbitraryEntries(float), (entries) => checkSorted(lab, true, entries));
-  assertProperty(reals, { seed, numRuns: 300 });
+  await assertProperty(reals, { seed, numRuns: 300 });
   const ints = fc.property(arbitraryEntries(integer), (entries) =>
     checkSorted(lab, false, entries),
   );
-  assertProperty(ints, { seed, numRuns: 300 });
+  await assertProperty(ints, { seed, numRuns: 300 });
 });
 
 onEveryBuild('entries_sort handles lengths 0…67 and 5000, with and without duplicates', (lab) => {

@@ -10,7 +10,7 @@ import type { Probe } from '../probe/shapes.ts';
 import { findField, type ExactRows } from './exact-table.ts';
 import { fetchSavedBytes } from './saved.ts';
 
-const STRING = '"[^"\\\\]*(?:\\\\.[^"\\\\]*)*"';
+const STRING = '"[^"\\\\]*(?:\\\\.[^"\\\\]*)*"?';
 /** Inside a member, only brackets matter. */
 const [OUTER, INNER] = ['[{}[\\],:]', '[{}[\\]]'].map(
   (marks) => new RegExp(`${STRING}|${marks}`, 'g'),

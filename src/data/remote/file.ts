@@ -177,12 +177,16 @@ async function decode(download: Download, encoding: keyof typeof decoders): Prom
   await writeFile(place, '', { flag: 'wx', mode: 0o600 });
   try {
     const size = await fetchBytes({ ...download, to: place }, 0);
-    await pipeline(createReadStream(place), decoders[encoding](place), async (chunks) => {
-      for await (const chunk of chunks as AsyncIterable<Buffer>) {
-        assertUnpackedSize(from.name, size, at() + chunk.length);
-        await write(chunk);
-      }
-    });
+    await pipeline(
+      createReadStream(place),
+      decoders[encoding](place),
+      async (chunks: AsyncIterable<Buffer>) => {
+        for await (const chunk of chunks) {
+          assertUnpackedSize(from.name, size, at() + chunk.length);
+          await write(chunk);
+        }
+      },
+    );
     await flush();
     return at();
   } catch (error) {

@@ -16,10 +16,7 @@ const RELAXED_PROBE = Uint8Array.of(
   ...[10, 13, 1, 11, 0, 32, 0, 32, 0, 32, 0, 253, 133, 2, 11],
 );
 
-/**
- * Node 20 has relaxed SIMD behind a flag, which host processes start with. Flags cannot be set later: V8 does not
- * allow it, and newer versions abort.
- */
+/** Other runtimes than Node.js may lack it. */
 const hasRelaxedSimd = () => (isProbeValid ??= WebAssembly.validate(RELAXED_PROBE));
 let isProbeValid: boolean | undefined;
 
@@ -34,23 +31,20 @@ function hasVariant(variant: KernelVariant): boolean {
 
 /**
  * Chooses the kernel variant. Fused multiply-add is faster, but rounds differently on different machines, so a run that
- * promises bit-identical results everywhere sets `reproducible`. `relaxed`: whether the computing process has relaxed SIMD; by
- * default this process is probed. `check`: use the build with assertions.
+ * promises bit-identical results everywhere sets `reproducible`. `check`: use the build with assertions.
  */
 export function chooseVariant({
   reproducible,
-  relaxed = hasRelaxedSimd(),
   check = false,
 }: {
   readonly reproducible: boolean;
-  readonly relaxed?: boolean;
   readonly check?: boolean;
 }): KernelVariant {
   const requested = process.env['PERPETUUM_KERNELS'];
   if (requested === 'release' || requested === 'debug') return requested;
   if (check && requested === undefined && hasVariant('debug')) return 'debug';
   if (requested === 'relaxed' || (requested === undefined && !reproducible)) {
-    return relaxed && hasVariant('relaxed') ? 'relaxed' : 'release';
+    return hasRelaxedSimd() && hasVariant('relaxed') ? 'relaxed' : 'release';
   }
   if (requested === undefined) return 'release';
   const rule = 'PERPETUUM_KERNELS must be release, relaxed or debug';

@@ -5,12 +5,11 @@ import { readPackageFile } from '#node/base/package-files';
 import {
   canRevectorizeModule,
   compileRevectorized,
-  getNodeVersion,
   isRevectorizing,
   readWideTilesSetting,
   wideTilesVariable,
 } from '../../base/revectorizer.ts';
-import { BYTE_PRODUCTS_AT, HAS_BYTE_INSTRUCTION, PREFERS_BYTES } from './bindings/linalg/bytes.ts';
+import { BYTE_PRODUCTS_AT } from './bindings/linalg/bytes.ts';
 import { WIDE_TILES_AT } from './bindings/linalg/tile.ts';
 
 // (module (func (export "f") (param f32 f32) (result f32) … lane 0 of f32x4.relaxed_madd(x, x, y)))
@@ -55,13 +54,9 @@ export function setWideTiles(memory: WebAssembly.Memory, isWide: boolean): void 
   new Int32Array(memory.buffer, WIDE_TILES_AT, 1)[0] = Number(isWide);
 }
 
-/** Earlier versions have a slow instruction for bytes, which the baseline compiler of Node.js 20 gets wrong. */
-const hasByteInstruction = () => getNodeVersion() >= 24;
-
 /** The same for the 8-bit products of assembly/linalg/bytes.ts. Only the relaxed kernels use them. */
 export function setByteProducts(memory: WebAssembly.Memory, arePreferred: boolean): void {
-  new Int32Array(memory.buffer, BYTE_PRODUCTS_AT, 1)[0] =
-    (arePreferred ? PREFERS_BYTES : 0) | (hasByteInstruction() ? HAS_BYTE_INSTRUCTION : 0);
+  new Int32Array(memory.buffer, BYTE_PRODUCTS_AT, 1)[0] = Number(arePreferred);
 }
 
 /** Gives a new instance of the kernels the fastest tiles of this machine. */
@@ -70,7 +65,7 @@ export function linkTiles(
   table: WebAssembly.Table,
   tiles: WebAssembly.Module | false | undefined,
 ): void {
-  if (hasByteInstruction()) setByteProducts(memory, true);
+  setByteProducts(memory, true);
   if (!tiles) return;
   for (const tile of Object.values(new WebAssembly.Instance(tiles, { env: { memory } }).exports))
     if (typeof tile === 'function') table.grow(1, tile);

@@ -2,19 +2,6 @@
 // remaining code while the host starts.
 import type { ChildProcess } from 'node:child_process';
 
-export const relaxedSimd = '--experimental-wasm-relaxed-simd';
-
-/**
- * Optimizes a function after ten times as much use as by default. Node 20 has no mid-tier compiler, and optimizing the
- * code that runs once for each message costs a host more than it saves. Hot loops still qualify within milliseconds.
- */
-const lateOptimization = '--interrupt-budget=700000';
-
-/** Node's options for a process that trains. Only Node 20 needs any. */
-export const v8Flags: readonly string[] = process.versions.node.startsWith('20.')
-  ? [relaxedSimd, lateOptimization]
-  : [];
-
 /** True if the user started Node with the debugger on. */
 const isDebugging = process.execArgv.some((option) => option.startsWith('--inspect'));
 
@@ -22,10 +9,7 @@ const isDebugging = process.execArgv.some((option) => option.startsWith('--inspe
  * Node options for a host process. The inspector address is unusable on purpose: otherwise a SIGUSR1 that arrives before
  * this library's handler is installed would open the debugger.
  */
-export const hostFlags: readonly string[] = [
-  ...v8Flags,
-  ...(isDebugging ? [] : ['--inspect-port=0.0.0.1:9229']),
-];
+export const hostFlags: readonly string[] = isDebugging ? [] : ['--inspect-port=0.0.0.1:9229'];
 
 /**
  * This process's Node options plus `hostFlags`. If they include --eval or --print, only `hostFlags` is returned: the

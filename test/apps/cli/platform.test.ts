@@ -172,14 +172,9 @@ test(
 
 test('the start-up check accepts the versions in engines, and no others', () => {
   const { engines } = JSON.parse(fs.readFileSync(join(packageFolder, 'package.json'), 'utf8'));
-  const [, older, newer] = /^\^(\d+\.\d+) \|\| >=(\d+\.\d+)$/.exec(engines.node)!;
-  const toNumber = (version = '') =>
-    version.split('.').reduce((sum, part) => 100 * sum + Number(part), 0);
-  const [first, second] = [toNumber(older), toNumber(newer)];
-  for (let at = 1800; at < 2800; at++) {
-    const isListed = at >= second || (at >= first && at < Math.ceil(first / 100) * 100);
-    assert.is(isSupportedNode(`${Math.floor(at / 100)}.${at % 100}.0`), isListed, String(at));
-  }
+  const oldest = Number(/^>=(\d+)$/.exec(engines.node)![1]);
+  for (let major = 9; major < 40; major++)
+    assert.is(isSupportedNode(`${major}.1.0`), major >= oldest, String(major));
   const pretend = `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'22.2.0'})`;
   const { status, stderr } = spawnSync(process.execPath, [
     '--import',
@@ -188,7 +183,7 @@ test('the start-up check accepts the versions in engines, and no others', () => 
     'models',
   ]);
   assert.is(status, 2);
-  assert.match(String(stderr), 'or 22.3 or newer, found 22.2.0');
+  assert.match(String(stderr), '26 or newer, found 22.2.0');
 });
 
 test.after(() => close());

@@ -359,10 +359,8 @@ test('doctor: available memory on macOS includes reclaimable pages', () => {
 });
 
 test('doctor: prints a verdict and advice', () => {
-  assert.is(checkNode('20.18.3').state, 'bad');
-  assert.is(checkNode('20.19.0').state, 'ok');
-  assert.is(checkNode('22.1.0').state, 'bad');
-  assert.is(checkNode('22.3.0').state, 'ok');
+  assert.is(checkNode('24.11.0').state, 'bad');
+  assert.is(checkNode('26.0.0').state, 'ok');
   assert.is(checkHugePages('[always] madvise never').state, 'ok');
   assert.is(checkHugePages('always [madvise] never').state, 'advice');
   assert.is(checkHugePages(undefined).state, 'ok');

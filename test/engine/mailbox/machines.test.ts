@@ -37,7 +37,7 @@ function toSet(list: RowList): RowSet {
 const listRows = (list: RowList): readonly number[] =>
   'rows' in list ? [...list.rows] : Array.from({ length: list.count }, (_, i) => list.first + i);
 
-test('ps: RowSet behaves like a Set of numbers (property)', () => {
+test('ps: RowSet behaves like a Set of numbers (property)', async () => {
   const same = (actions: readonly Action[]) => {
     const set = new RowSet(rows);
     const model = new Set<number>();
@@ -65,7 +65,10 @@ test('ps: RowSet behaves like a Set of numbers (property)', () => {
       assert.is(set.isEmpty(), model.size === 0);
     }
   };
-  assertProperty(fc.property(fc.array(action, { maxLength: 20 }), same), { seed: 1, numRuns: 300 });
+  await assertProperty(fc.property(fc.array(action, { maxLength: 20 }), same), {
+    seed: 1,
+    numRuns: 300,
+  });
 });
 
 test('ps: RowSet rejects out-of-range rows', () => {
@@ -77,7 +80,7 @@ test('ps: RowSet rejects out-of-range rows', () => {
   assert.ok(set.isEmpty());
 });
 
-test('ps: a vector clock tracks the minimum of its entries (property)', () => {
+test('ps: a vector clock tracks the minimum of its entries (property)', async () => {
   const parties = 4;
   const advances = fc.array(fc.tuple(fc.nat(parties - 1), fc.nat(3)));
   const same = (steps: readonly (readonly [number, number])[]) => {
@@ -94,7 +97,7 @@ test('ps: a vector clock tracks the minimum of its entries (property)', () => {
       }
     }
   };
-  assertProperty(fc.property(advances, same), { seed: 1, numRuns: 300 });
+  await assertProperty(fc.property(advances, same), { seed: 1, numRuns: 300 });
 });
 
 test('RowSet: a set over a range far into a table takes and returns the rows of the table', () => {

@@ -51,13 +51,13 @@ test('outbox: tick reports the capacity freed when a send flushes the queue', ()
   assert.equal(outbox.tick(), []);
 });
 
-test('T17: traffic in any interval is at most the bandwidth budget plus one burst', () => {
+test('T17: traffic in any interval is at most the bandwidth budget plus one burst', async () => {
   const rate = 10_000;
   const burst = 500;
   const packets = fc.array(fc.record({ waitMs: fc.nat(40), bytes: fc.nat(300) }), {
     minLength: 20,
   });
-  assertProperty(
+  await assertProperty(
     fc.property(packets, (all) => {
       const at = { nowMs: 0 };
       const sent: { readonly ms: number; readonly bytes: number }[] = [];

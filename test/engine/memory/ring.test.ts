@@ -79,11 +79,11 @@ for (const [start, from] of [
   });
 }
 
-test('ring: behaves like a FIFO queue for any sequence of offers and takes', () => {
+test('ring: behaves like a FIFO queue for any sequence of offers and takes', async () => {
   const sizes = fc.oneof(fc.nat(64), fc.nat(limits.messageBytesMax));
   const steps = fc.array(fc.oneof(sizes, fc.constant('take' as const)), { maxLength: 200 });
   const starts = fc.nat(2 ** 29 - 1).map((units) => units * 8);
-  assertProperty(
+  await assertProperty(
     fc.property(starts, steps, (start, all) => {
       const { writer, reader } = ringFrom(start);
       const queue: Uint8Array[] = [];

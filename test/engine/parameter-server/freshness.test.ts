@@ -42,8 +42,8 @@ const policies = fc.record<Policy>({
 });
 const clocks = fc.nat(1000);
 
-test('freshness: reads never block at clock 0 or with a single worker', () => {
-  assertProperty(
+test('freshness: reads never block at clock 0 or with a single worker', async () => {
+  await assertProperty(
     fc.property(policies, clocks, (policy, clock) => {
       assert.ok(mayRead(policy, 0, 0));
       assert.ok(mayRead(policy, clock, clock));
@@ -51,24 +51,24 @@ test('freshness: reads never block at clock 0 or with a single worker', () => {
   );
 });
 
-test('freshness: an allowed read stays allowed when the slowest worker advances', () => {
-  assertProperty(
+test('freshness: an allowed read stays allowed when the slowest worker advances', async () => {
+  await assertProperty(
     fc.property(policies, clocks, clocks, fc.nat(50), (policy, clock, minClock, more) => {
       if (mayRead(policy, clock, minClock)) assert.ok(mayRead(policy, clock, minClock + more));
     }),
   );
 });
 
-test('freshness: the required clock never decreases as the reader advances', () => {
-  assertProperty(
+test('freshness: the required clock never decreases as the reader advances', async () => {
+  await assertProperty(
     fc.property(policies, clocks, clocks, fc.nat(50), (policy, clock, minClock, more) => {
       if (mayRead(policy, clock + more, minClock)) assert.ok(mayRead(policy, clock, minClock));
     }),
   );
 });
 
-test('freshness: more staleness never forbids a read', () => {
-  assertProperty(
+test('freshness: more staleness never forbids a read', async () => {
+  await assertProperty(
     fc.property(policies, clocks, clocks, fc.nat(20), (policy, clock, minClock, more) => {
       const looser = { ...policy, staleness: policy.staleness + more };
       if (mayRead(policy, clock, minClock)) assert.ok(mayRead(looser, clock, minClock));
@@ -76,9 +76,9 @@ test('freshness: more staleness never forbids a read', () => {
   );
 });
 
-test('freshness: the tightest policy allows a read exactly when every policy does', () => {
+test('freshness: the tightest policy allows a read exactly when every policy does', async () => {
   const several = fc.array(policies, { minLength: 1, maxLength: 6 });
-  assertProperty(
+  await assertProperty(
     fc.property(several, clocks, clocks, (all, clock, minClock) => {
       const everyone = all.every((policy) => mayRead(policy, clock, minClock));
       assert.is(mayRead(strictestPolicy(all), clock, minClock), everyone);
@@ -87,8 +87,8 @@ test('freshness: the tightest policy allows a read exactly when every policy doe
   );
 });
 
-test('freshness: a read at a barrier requires all earlier clocks under every policy', () => {
-  assertProperty(
+test('freshness: a read at a barrier requires all earlier clocks under every policy', async () => {
+  await assertProperty(
     fc.property(policies, clocks, (policy, clock) => {
       assert.is(requiredClock(resolveReadPolicy(policy, true), clock), clock);
       assert.equal(resolveReadPolicy(policy, false), policy);

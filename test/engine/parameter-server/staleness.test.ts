@@ -1,5 +1,5 @@
 // Reads compared with real counts, under random delays: see twin-program.ts for the checks of every push.
-import { assertAsyncProperty, fc } from '../../helpers/properties.ts';
+import { assertSlowProperty, fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { exitCodeOf, SystemError } from '../../../src/base/errors.ts';
@@ -42,7 +42,7 @@ for (const [consistency, staleness, workers] of cases) {
         const reads = bins.reduce((sum, count) => sum + count, 0);
         assert.is(reads, clocks * partitions, 'every read was audited');
       };
-      await assertAsyncProperty(fc.asyncProperty(delays, fc.nat(), body), {
+      await assertSlowProperty(fc.property(delays, fc.nat(), body), {
         numRuns: 5,
         endOnFailure: true,
       });

@@ -43,10 +43,10 @@ for (const [name, policy, ledger, writer] of cases) {
   });
 }
 
-test('auditor: agrees with mayRead for any vector of clocks', () => {
+test('auditor: agrees with mayRead for any vector of clocks', async () => {
   const policy = fc.constantFrom(bsp, ssp2, essp2, anything);
   const ledgers = fc.array(fc.nat(12), { minLength: 1, maxLength: 5 });
-  assertProperty(
+  await assertProperty(
     fc.property(policy, fc.nat(12), ledgers, (rule, clock, ledger) => {
       const breach = findStalenessViolation(rule, { worker: 0, clock, ledger });
       assert.is(breach === undefined, mayRead(rule, clock, Math.min(...ledger)));

@@ -30,9 +30,9 @@ test('correlations: the cache evicts the least recently used variables', () => {
   assert.is(correlations.strong, 0);
 });
 
-test('correlations: moments are requested only for new variables, and only once', () => {
+test('correlations: moments are requested only for new variables, and only once', async () => {
   const group = Array.from({ length: 50 }, (_, j) => j % 7);
-  assertProperty(
+  await assertProperty(
     fc.property(fc.array(fc.nat(49), { minLength: 1 }), fc.nat(1000), (draws, seed) => {
       const correlation = groupedCorrelations(group, seed);
       const correlations = createCorrelations({ threshold: 0.3, slots: 24 });

@@ -42,8 +42,8 @@ function open(setup, seed: number) {
   return { schedule, step };
 }
 
-test('schedule: a restored one gives the same candidates and phases, after any call', () => {
-  assertProperty(
+test('schedule: a restored one gives the same candidates and phases, after any call', async () => {
+  await assertProperty(
     fc.property(setups, fc.integer({ min: 1, max: 1e6 }), fc.nat(120), (setup, seed, calls) => {
       const [first, prng, inFlight] = [open(setup, seed), createPrng(seed), []];
       for (let i = 0; i < calls; i++) first.step(prng, inFlight);

@@ -17,9 +17,9 @@ import { groupedCorrelations } from '../../helpers/correlations.ts';
 
 const kinds: readonly ScheduleKind[] = ['dynamic', 'static', 'random', 'cyclic'];
 
-test('weight tree: matches a plain array after any sequence of updates', () => {
+test('weight tree: matches a plain array after any sequence of updates', async () => {
   const change = fc.tuple(fc.nat(999), fc.integer({ min: 0, max: 9 }));
-  assertProperty(
+  await assertProperty(
     fc.property(fc.integer({ min: 1, max: 1000 }), fc.array(change), (count, changes) => {
       const sums = createWeightTree(count, 'sum');
       const maxima = createWeightTree(count, 'max');
@@ -223,8 +223,8 @@ const runs = fc.record({
   seed: fc.integer({ min: 1, max: 1e6 }),
 });
 
-test('no two variables in flight have |corr| ≥ ρ, for any kind, depth and schedulers', () => {
-  assertProperty(
+test('no two variables in flight have |corr| ≥ ρ, for any kind, depth and schedulers', async () => {
+  await assertProperty(
     fc.property(runs, fc.integer({ min: 1, max: 4 }), (run, most) => {
       const schedulers = Math.min(most, run.variables);
       const phases: { phase: Phase; others: Phase[] }[] = [];
@@ -300,9 +300,9 @@ test('schedulers: phases rotate through the variable ranges', () => {
   ]);
 });
 
-test('static: blocks have roughly equal cost', () => {
+test('static: blocks have roughly equal cost', async () => {
   const costs = fc.array(fc.integer({ min: 0, max: 50 }), { minLength: 1, maxLength: 200 });
-  assertProperty(
+  await assertProperty(
     fc.property(costs, fc.integer({ min: 1, max: 20 }), (cost, phaseSize) => {
       const bounds = computeBalancedBounds(
         { first: 0, last: cost.length },

@@ -47,10 +47,10 @@ test('watchdog: reports the actor that has been stalled longest', () => {
   assert.equal(stuck, { thread: 1, now: 'pushing', durationMs: 500 });
 });
 
-test('watchdog: never reports an actor that progresses within the timeout (property)', () => {
+test('watchdog: never reports an actor that progresses within the timeout (property)', async () => {
   const names = fc.constantFrom(...(Object.keys(activity) as Activity[]));
   const moves = fc.array(fc.tuple(names, fc.integer({ min: 1, max: 100 })), { maxLength: 60 });
-  assertProperty(
+  await assertProperty(
     fc.property(moves, (history) => {
       const dog = new Watchdog(100);
       let nowMs = 0;

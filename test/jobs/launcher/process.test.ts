@@ -330,10 +330,10 @@ const unreached: readonly (readonly [string, number, string])[] = [
   [
     `echo; echo 'perpetuum-host 1 {"node":"18.20.4","cores":2}'; exec sleep 60`,
     2,
-    'ERR_CONFIG 127.0.0.3: Node must be 20.19 or a later 20, or 22.3 or newer, found 18.20.4',
+    'ERR_CONFIG 127.0.0.3: Node must be 26 or newer, found 18.20.4',
   ],
   [
-    `echo; echo 'perpetuum-host 1 {"node":"20.20.2","cores":2}'; echo And hello; exec sleep 60`,
+    `echo; echo 'perpetuum-host 1 {"node":"26.15.1","cores":2}'; echo And hello; exec sleep 60`,
     4,
     'ERR_PEER_LOST 127.0.0.3: the response is not from perpetuum',
   ],

@@ -128,7 +128,7 @@ const failures: readonly (readonly [string, string, string, string])[] = [
     'bash: line 1: node: command not found',
     'ERR_CONFIG',
     'Node.js is not on its PATH for SSH commands',
-    'ssh h node --version must print 20.19 or a later 20, or 22.3 or newer',
+    'ssh h node --version must print 26 or newer',
   ],
   ['sh: 1: node: not found', 'ERR_CONFIG', 'Node.js', 'ssh h node --version must'],
   ['zsh:1: command not found: node', 'ERR_CONFIG', 'Node.js', 'ssh h node --version'],
@@ -158,17 +158,13 @@ for (const [text, code, what, next] of failures) {
 }
 
 test('ssh: unsupported remote Node versions are rejected', () => {
-  for (const version of ['20.19.0', '20.20.2', '22.3.0', '26.1.0']) {
+  for (const version of ['26.0.0', '27.1.0', '100.0.0']) {
     assert.is(nodeFault('h', version), undefined, version);
   }
-  for (const version of ['20.18.3', '21.7.3', '22.2.0', '18.20.4', '9.0.0']) {
+  for (const version of ['25.9.0', '24.11.0', '20.20.2', '9.0.0']) {
     const fault = nodeFault('h', version);
     assert.is(fault?.code, 'ERR_CONFIG', version);
-    assert.ok(
-      fault?.message.startsWith(
-        `h: Node must be 20.19 or a later 20, or 22.3 or newer, found ${version}\n`,
-      ),
-    );
+    assert.ok(fault?.message.startsWith(`h: Node must be 26 or newer, found ${version}\n`));
   }
   assert.is(noSshFault('ssh', 'ENOENT').code, 'ERR_CONFIG');
 });

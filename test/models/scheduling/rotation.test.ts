@@ -29,9 +29,9 @@ test('rotation: the blocks of a stratum share no part, and a pass visits each bl
   }
 });
 
-test('ranges: partOf is the inverse of rangeOf, and the ranges cover all', () => {
+test('ranges: partOf is the inverse of rangeOf, and the ranges cover all', async () => {
   const sizes = [fc.integer({ min: 0, max: 300 }), fc.integer({ min: 1, max: 40 })] as const;
-  assertProperty(
+  await assertProperty(
     fc.property(...sizes, (count, parts) => {
       let next = 0;
       for (let part = 0; part < parts; part++) {
@@ -63,9 +63,9 @@ function bestLoad(costs: readonly number[], workers: number): number {
   return best;
 }
 
-test('balance: the maximum load is within 4/3 − 1/(3 workers) times the optimum', () => {
+test('balance: the maximum load is within 4/3 − 1/(3 workers) times the optimum', async () => {
   const costs = fc.array(fc.integer({ min: 0, max: 30 }), { maxLength: 8 });
-  assertProperty(
+  await assertProperty(
     fc.property(costs, fc.integer({ min: 1, max: 4 }), (all, workers) => {
       const shares = balance(all, workers, (cost) => cost);
       assert.is(shares.length, workers);
@@ -115,9 +115,9 @@ test('costs: block costs are estimated from worker timings, and balanced', () =>
   assert.ok(costs.estimate(0) > 0, 'nothing measured is nothing learnt');
 });
 
-test('ranges: cover 0 … count in order, sizes differ by at most 1', () => {
+test('ranges: cover 0 … count in order, sizes differ by at most 1', async () => {
   const counts = fc.nat(10_000);
-  assertProperty(
+  await assertProperty(
     fc.property(counts, fc.integer({ min: 1, max: 64 }), (count, workers) => {
       let next = 0;
       const sizes = ranges(count, workers).map(({ first, last }, worker) => {

@@ -12,7 +12,6 @@ import { getMemoryLimit } from '../../../base/resource-limits.ts';
 import { limits } from '../../../base/limits.ts';
 import { usableCores } from '../../../base/cores.ts';
 import { defaultThreads } from '../../../base/threads.ts';
-import { hostFlags, relaxedSimd } from '../../../jobs/launcher/fork-host.ts';
 import { monitorJob } from '../../../jobs/launcher/monitor.ts';
 import type { Renderer } from '../../../jobs/launcher/renderer.ts';
 import {
@@ -105,17 +104,12 @@ function checkSimd(): Check {
 function checkRelaxed(): Check {
   const what = 'relaxed SIMD';
   const variant = runProbe(what, 'unset PERPETUUM_KERNELS', () =>
-    chooseVariant({
-      reproducible: false,
-      ...(hostFlags.includes(relaxedSimd) && { relaxed: true }),
-    }),
+    chooseVariant({ reproducible: false }),
   );
   if (variant.state === 'bad' || variant.found === 'relaxed') {
     return { ...variant, found: variant.found === 'relaxed' ? 'yes' : variant.found };
   }
-  const advice =
-    'fused multiply-add needs a newer Node.js and the npm package; unset PERPETUUM_KERNELS ' +
-    'if it is set';
+  const advice = 'fused multiply-add needs the npm package; unset PERPETUUM_KERNELS if it is set';
   return { state: 'advice', what, found: `no: ${variant.found} kernels`, advice };
 }
 

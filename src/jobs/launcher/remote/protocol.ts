@@ -2,7 +2,7 @@
 // messages of channel.ts: the host process is the same as a local one.
 //
 //   launcher                         remote: node -e (bootstrap.ts)
-//            <--- stdout  a line: perpetuum-host 1 {"node":"20.19.0","cores":8,"code":"HASH"}
+//            <--- stdout  a line: perpetuum-host 1 {"node":"26.15.1","cores":8,"code":"HASH"}
 //   stdin    ---> u32 length, and the package under Brotli; length 0 if the host has it from an earlier launch
 //                 the package: u32 length of a list, list of [path, bytes], the files
 //            <--- alive                while the package arrives

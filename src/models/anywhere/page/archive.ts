@@ -12,7 +12,7 @@ async function* decompress(
   const chunks = new Blob([bytes]).stream().pipeThrough(new DecompressionStream(format));
   const reader = chunks.getReader();
   for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-    yield chunk.value as Uint8Array;
+    yield chunk.value;
   }
 }
 

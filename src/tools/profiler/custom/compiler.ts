@@ -76,8 +76,8 @@ export async function compileCustomKernels(
     throw new SystemError('ERR_CONFIG', (cause as Error).message, { cause });
   }
   const map = JSON.parse(String(files.get('kernel.wasm.map'))) as SourceMapPayload;
-  const userSources = map.sources.filter((source) => !source.startsWith('~lib'));
-  const sources = userSources.map((source) => resolve(folder, source));
+  const userSources = map.sources.filter((source) => !source!.startsWith('~lib'));
+  const sources = userSources.map((source) => resolve(folder, source!));
   return { bytes: files.get('kernel.wasm') as Uint8Array, map, sources };
 }
 
@@ -99,8 +99,7 @@ async function loadCompiled(file: string): Promise<CompiledKernels> {
   const sourcesContent = map.sources.map(
     (name, i) =>
       map.sourcesContent?.[i] ??
-      readText(resolve(folder, name)) ??
-      readText(join(folder, basename(name))) ??
+      (name && (readText(resolve(folder, name)) ?? readText(join(folder, basename(name))))) ??
       '',
   );
   return { bytes, map: { ...map, sourcesContent }, sources: [resolve(file)] };

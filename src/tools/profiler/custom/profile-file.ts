@@ -125,7 +125,7 @@ export async function profileFile(
     ns.set(kernel.name, profile!.main.ns);
     const sources = new Map(
       map.sources.map((name, i) => {
-        return [name, (map.sourcesContent?.[i] ?? '').split('\n')];
+        return [name ?? '', (map.sourcesContent?.[i] ?? '').split('\n')];
       }),
     );
     const { columns } = request;
