@@ -53,7 +53,10 @@ export type Arena = {
 export function createMemory(bytes: number): WebAssembly.Memory {
   const pages = bytes / 65536;
   try {
-    return new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
+    // V8 counts the initial size as used, and would collect the caller's whole heap at once. It does not count growth.
+    const memory = new WebAssembly.Memory({ initial: 1, maximum: pages, shared: true });
+    memory.grow(pages - 1);
+    return memory;
   } catch (cause) {
     const problem = `${bytes / 2 ** 30} GiB of shared memory cannot be reserved`;
     throw new SystemError('ERR_LIMIT', `${problem}\n${advice.addressSpace}`, { cause });
