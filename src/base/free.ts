@@ -4,21 +4,15 @@ import { attempt } from './attempt.ts';
 import { isArrayBuffer } from './built-ins.ts';
 import { limits } from './limits.ts';
 
-/** A closed port: a buffer that is transferred to it is gone. */
-let closedPort: { postMessage(message: undefined, transfer: ArrayBuffer[]): void } | undefined;
-
-/** Shorter buffers are not worth the call, and may be part of a pool. */
+/** Shorter buffers are not worth the call. */
 const minFreedBytes = 16 * 1024;
 
-/** Frees the buffer under `bytes`, unless it is shared. All its views become empty: nobody else may have one. */
+/**
+ * Frees the buffer under `bytes`. All its views become empty: nobody else may have one. Shared memory, a WebAssembly
+ * memory and Node's pool of Buffers cannot be detached, and stay.
+ */
 export function freeBuffer({ buffer, length }: Uint8Array): void {
-  if (length < minFreedBytes || !isArrayBuffer(buffer)) return;
-  if (closedPort === undefined) {
-    const { port1 } = new MessageChannel();
-    port1.close();
-    closedPort = port1;
-  }
-  closedPort.postMessage(undefined, [buffer]);
+  if (length >= minFreedBytes && isArrayBuffer(buffer)) attempt(() => buffer.transfer(0));
 }
 
 /**
