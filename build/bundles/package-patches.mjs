@@ -14,6 +14,11 @@ function acceptEveryRealm(source) {
 const patches = [
   // src/data/convert/tables/parquet-pages.ts takes only LZ4 from this package.
   [/hyparquet-compressors.src.index\.js$/, () => "export * from './lz4.js';"],
+  // Stored checkpoints may have a column or a metric with one of these names. As own fields they are harmless.
+  [
+    /@msgpack.*[\\/]Decoder\.mjs$/,
+    (source) => source.replace(' || key === "constructor" || key === "prototype"', ''),
+  ],
   // webpack removes this import of `createRequire`, and leaves its call. The bundle has its own `require`.
   [/fflate.esm.index\.mjs$/, (source) => source.replace(/^.*\bcreateRequire\b.*$/gm, '')],
   // The image decoders are given their modules, but name files for them, which webpack would look for.

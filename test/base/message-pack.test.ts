@@ -26,6 +26,7 @@ const values: readonly (readonly [string, unknown])[] = [
   ['Map of arrays', new Map([[1, Float32Array.of(1)]])],
   ['Set', new Set(['a', 'b'])],
   ['Date', new Date(1e12)],
+  ['fields named like members of objects', { constructor: 1, prototype: 2, toString: 3 }],
 ];
 
 for (const [road, send] of [
