@@ -164,20 +164,17 @@ export function describeWeakScaling(results) {
     'clocks',
     "rank 0's traffic, MB",
   ];
-  const formatRow = (row) => row.with(0, code(row[0])).slice(0, header.length);
-  // Further tables keep the jobs of earlier runs. Their titles give their origin.
-  const tables = report.tables.flatMap(({ title, rows }, i) => [
-    i > 0 && `${title}:`,
-    formatTable(header, rows.map(formatRow)),
-  ]);
+  const rows = report.tables[0].rows.map((row) =>
+    row.with(0, code(row[0])).slice(0, header.length),
+  );
   return [
     '### Weak scaling',
     'Can more hosts train on more data in the same time? Here every host has the same number of rows.\n' +
       '*Efficiency* is the CPU time of the whole command on one host, divided by that of the busiest of several hosts: **higher is better**,\n' +
       'and 1 is ideal. It ignores waiting, so it is an upper bound. A *clock* is one iteration of a worker, and *rank 0* is the first host.',
-    ...tables,
+    formatTable(header, rows),
     [
-      '- Each row is a single run. The first table shared its machine with other programs, which raises CPU times.',
+      '- Each row is a single run.',
       '- The hosts share the cores, so their timers are slowed in proportion.',
       '- They also share the memory, so the 16 hosts of `fm` keep their rows on disk.',
       '- On one host, `logistic` gets `--partitions 2`, so that it uses the same solver as on several.',
