@@ -4,6 +4,7 @@ import { EventEmitter } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { launch } from '../../../src/apps/cli/arguments/launch.ts';
@@ -42,7 +43,7 @@ async function observe(words: readonly string[]) {
     streams: { out, err, writeError: () => undefined } as unknown as Streams,
     variables: {},
   });
-  const [printed, messages] = [out, err].map((stream) => String(stream.read() ?? ''));
+  const [printed, messages] = await Promise.all([out, err].map((stream) => text(stream.end())));
   const said = messages!.split('\n').filter((line) => /warning|ERR_CONFIG/.test(line));
   // The dashboard's address shows that it runs. Only the token of --token-file is the same each time.
   const dashboard = /dashboard: \S+/

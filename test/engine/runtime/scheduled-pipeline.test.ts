@@ -164,7 +164,7 @@ longTest(
   },
 );
 
-test('mf --audit checks every pair of blocks in a stratum and finds no conflict', async () => {
+test('mf --audit checks every pair of blocks that start together, and finds no conflict', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-audit-'));
   const data = join(folder, 'ratings');
   const lines = Array.from({ length: 3000 }, (_, i) => `${i % 97} ${(i * 31) % 89} ${1 + (i % 5)}`);
@@ -176,8 +176,8 @@ test('mf --audit checks every pair of blocks in a stratum and finds no conflict'
   rmSync(folder, { recursive: true });
   assert.is(code, 0, err);
   const done = JSON.parse(out.trim().split('\n').at(-1) ?? '') as { metrics: ProgressValues };
-  // 2 passes, and one that measures the loss, of 6 strata of 6 blocks.
-  assert.is(done.metrics['auditedPairs'], (3 * 6 * (6 * 5)) / 2);
+  // 2 passes, and one that measures the loss. Each is one round, in which 6 blocks start at once; signals order the others.
+  assert.is(done.metrics['auditedPairs'], (3 * (6 * 5)) / 2);
 });
 
 test('schedule: a remote push sends one packet, with or without short deltas, and repeats no earlier deltas', () =>

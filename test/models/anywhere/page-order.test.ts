@@ -36,7 +36,7 @@ async function renderRowNumbers(positiveClass: number): Promise<unknown[]> {
   const view = { model, positiveClass, facts: { schema }, label: 'y', columns: ['p'], pageSize: 9 };
   const table = { names: ['p'], rows: [['0.3'], ['0.05'], ['0.4'], ['0.2']] };
   const args = [view, table];
-  const globals = { document: { createElement }, performance, setTimeout, args };
+  const globals = { document: { createElement }, performance, setTimeout, TextEncoder, args };
   runInNewContext(`${outputFiles[0]!.text}; page.renderPredictions(...args)`, globals);
   for (let turn = 0; turn < 100 && rendered.length === 0; turn++) await sleep();
   return rendered;

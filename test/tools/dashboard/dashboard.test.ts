@@ -129,7 +129,8 @@ async function sent(address: string, text: string): Promise<string> {
   let answer = '';
   socket.on('error', () => undefined);
   socket.on('data', (piece) => (answer += piece.toString('latin1')));
-  const closed = once(socket, 'close');
+  // A server that closes with unread data resets the connection, which `once` would take for a failure.
+  const closed = new Promise((resolve) => socket.on('close', resolve));
   socket.write(text);
   await closed;
   return answer;
