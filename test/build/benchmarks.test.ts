@@ -192,14 +192,15 @@ test('benchmarks page: short and long jobs are apart, and a peer that misses our
     assert.match(page, "no peer reached Perpetuum's loss: 1 of 4 jobs.");
   }));
 
-test('benchmarks page: the medians by shape come from their own report, and name the baseline', () =>
+test('benchmarks page: the medians by shape come from their own report, without its baseline', () =>
   withFolder((folder) => {
     const head =
       '- machine: Z80\n- Node 26\n- commit: abc1234\n\n## By shape, beside commit def5678';
     const row = '| tall | 20 | 0.5 (0.4 to 0.6) | 1.0 (0.9 to 1.1) | 0.5 (0.3 to 0.7) |';
     generatePages(folder, {}, { sweep: `${head}\n\n| shape |\n| --- |\n${row}\n` });
     const page = read(folder, 'docs/benchmarks.md');
-    assert.match(page, `| over commit def5678 |\n| --- | --- | --- | --- | --- |\n${row}\n`);
+    assert.match(page, '| time ratio |\n| --- | --- | --- |\n| tall | 20 | 0.5 (0.4 to 0.6) |\n');
+    assert.not.match(page, 'def5678');
     assert.match(page, 'sweep.md): commit abc1234');
   }));
 

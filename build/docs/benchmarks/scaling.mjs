@@ -128,7 +128,9 @@ export function describeManyCores(results) {
   if (!results.hasReport('cores')) return [];
   const report = results.readReport('cores');
   const header = ['job', 'length', 'rows', 'program', '1 core, s'];
-  const rows = report.tables[0].rows.map((row) => row.with(0, code(row[0])));
+  const rows = report.tables[0].rows
+    .filter((row) => row[3] !== 'baseline')
+    .map((row) => row.with(0, code(row[0])));
   return [
     '### Predictions for more cores',
     'What would 16 or 64 cores give? Each job runs on one core while its threads are traced, and a replay gives every thread a core of its own.\n' +
@@ -146,7 +148,7 @@ export function describeManyCores(results) {
     ),
     summarizeGains(rows),
     '`train` is a whole command, from a file to a saved model, and `library` one call on data in memory.\n' +
-      'The peer is LightGBM or scikit-learn, which read with polars, and the baseline is an earlier commit. *Work* is the processor time of all threads.\n' +
+      'The peer is LightGBM or scikit-learn, which read with polars. *Work* is the processor time of all threads.\n' +
       'A seed draws the jobs and their sizes, and `-` was not run. The full results begin with the conditions of the run.',
     cite('cores', report),
   ];

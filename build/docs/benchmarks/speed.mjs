@@ -130,10 +130,10 @@ export function describeModels(results) {
 export function describeShapes(results) {
   if (!results.hasReport('sweep')) return [];
   const report = results.readReport('sweep');
-  const { title, rows } = report.tables.find((table) => table.title.startsWith('By shape'));
-  const baseline = /commit \w+/.exec(title)?.[0] ?? 'the baseline';
-  const header = ['shape', 'jobs', 'time ratio', `time ratio of ${baseline}`, `over ${baseline}`];
-  return [formatTable(header.slice(0, rows[0].length), rows), cite('sweep', report)];
+  const { rows } = report.tables.find(({ title }) => title.startsWith('By shape'));
+  // Further columns compare with another commit.
+  const own = rows.map((row) => row.slice(0, 3));
+  return [formatTable(['shape', 'jobs', 'time ratio'], own), cite('sweep', report)];
 }
 
 export function describeProducts(results) {

@@ -95,9 +95,8 @@ export type Sharing = {
    * Copies bytes [from, from + bytes) of a buffer, or of a dense table written in place, to other hosts. The bytes
    * are read when the calling function (`push`, `schedule` or `pull`) returns.
    *
-   *   from schedule, pull   they reach all hosts, before the next work
-   *   from push             they reach the scheduler's host, before pull
-   *   from push, with `to`  they reach the host of worker `to` instead, before the next schedule
+   * From `schedule` or `pull`, they reach all hosts before the next work. From `push`, they reach the scheduler's host
+   * before `pull`; or with `to`, the host of that worker before the next `schedule`.
    *
    * Changes by `inc` need no sharing. On one host this costs nothing and does nothing.
    */
