@@ -319,4 +319,21 @@ test('libffm is rejected with a conversion, but times of day are a table', () =>
   assert.is(detectDialect(['1,08:15:00,9:30:10', '0,12:00:59,13:01:00']).fields, 3);
 });
 
+test('a cell of several lines may end with a comma, in any column', () => {
+  // To a file with commas, the end of these notes would open a cell.
+  const sentence = (_: unknown, i: number) => `${'one, two '.repeat(i % 4)}three four.`;
+  const note = (row: number) => `"${Array.from({ length: 9 + (row % 5) }, sentence).join('\n')},"`;
+  for (const delimiter of [';', '\t', '|'])
+    for (const at of [0, 1, 2]) {
+      const format = (cells: string[], cell: string) =>
+        cells.toSpliced(at, 0, cell).join(delimiter);
+      const rows = Array.from({ length: 30 }, (_, i) => format([`${i}`, 'north'], note(i)));
+      const path = join(folder, 'table');
+      writeFileSync(path, `${[format(['count', 'shop'], 'note'), ...rows].join('\n')}\n`);
+      // Such a file is rewritten first, with the delimiter that was found.
+      const expected = { kind: 'wrapped', wrapping: 'text', delimiter: delimiter.charCodeAt(0) };
+      assert.equal(probeFile({ kind: 'probe', purpose: 'samples', path }), expected);
+    }
+});
+
 test.run();

@@ -144,18 +144,17 @@ const LONG = 64 * 1024;
 /** Usual separators of lines with quoted cells. */
 const SEPARATORS = [',', '\t', ';', '|'];
 
-/** The separator by which a line ends inside a quoted cell. */
-const findOpenSeparator = ({ text }: HeadLine) =>
+/** The separators by which a line ends inside a quoted cell. If that is its first cell, they are all. */
+const listOpenSeparators = ({ text }: HeadLine) =>
   text.includes('"')
-    ? SEPARATORS.find((separator) => findUnclosedQuote(text, separator, 0) >= 0)
-    : undefined;
+    ? SEPARATORS.filter((separator) => findUnclosedQuote(text, separator, 0) >= 0)
+    : [];
 
-export const hasOpenCell = (lines: readonly HeadLine[]): boolean => lines.some(findOpenSeparator);
+export const hasOpenCell = (lines: readonly HeadLine[]): boolean =>
+  lines.some((line) => listOpenSeparators(line).length > 0);
 
-/** Index after the last line of the record that starts at `from`. Undefined if the lines end inside a quoted cell. */
-function findRecordEnd(lines: readonly HeadLine[], from: number): number | undefined {
-  const delimiter = findOpenSeparator(lines[from]!);
-  if (delimiter === undefined) return from + 1;
+/** `findRecordEnd` for one delimiter. A cell that is not closed properly is no cell of several lines. */
+function findRecordEndWith(lines: readonly HeadLine[], from: number, delimiter: string) {
   for (let at = from + 1; at < lines.length; at++) {
     const { text } = lines[at]!;
     const closedAt = findContinuedFieldEnd(text, delimiter);
@@ -163,6 +162,15 @@ function findRecordEnd(lines: readonly HeadLine[], from: number): number | undef
     if (closedAt >= 0 && findUnclosedQuote(text, delimiter, closedAt) < 0) return at + 1;
   }
   return undefined;
+}
+
+/** Index after the last line of the record that starts at `from`. Undefined if the lines end inside a quoted cell. */
+function findRecordEnd(lines: readonly HeadLine[], from: number): number | undefined {
+  for (const delimiter of listOpenSeparators(lines[from]!)) {
+    const end = findRecordEndWith(lines, from, delimiter);
+    if (end !== from + 1) return end;
+  }
+  return from + 1;
 }
 
 /** The sample of records used to probe a table; fewer for a wide one. The lines of a multi-line cell are joined. */
