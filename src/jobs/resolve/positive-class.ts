@@ -1,5 +1,6 @@
 // Finds the class of interest (the positive class) and records it in the training data, for the model to use.
 // For fits in memory it also finds the threshold of that class.
+import { limits } from '../../base/limits.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
@@ -69,7 +70,7 @@ export async function assignPositiveClass<Data extends Dataset>(
 
 /**
  * Checks that a classifier can have a threshold, and returns the function that finds it after the training. Costs are
- * tuned on held-out rows. @throws ERR_CONFIG
+ * tuned on held-out rows; too few rows get the threshold that is best for calibrated probabilities. @throws ERR_CONFIG
  */
 export function prepareThreshold(
   session: Session,
@@ -78,7 +79,8 @@ export function prepareThreshold(
 ): () => Promise<OperatingPoint> {
   const { data } = trial.request;
   const wish = { ...spec, ...(data.wanted !== undefined && { label: data.wanted }) };
-  const how = spec.costs && ({ asked: true, isTuning: true } as const);
+  const isTiny = session.world.size === 1 && data.rows < limits.holdoutRowsMin;
+  const how = spec.costs && !isTiny ? ({ asked: true, isTuning: true } as const) : undefined;
   const request = trial.request as unknown as TrainRequest<never>;
   checkEvaluationPossible(session, { model: trial.model, request, holdout: how }, wish);
   return async () => {

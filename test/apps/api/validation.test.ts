@@ -132,5 +132,11 @@ test('threshold: costs select the same threshold in memory as from a file', asyn
   });
 });
 
+test('threshold: too few rows to hold out take the threshold from the costs', async () => {
+  const costs = { falseNegative: 4, falsePositive: 1 };
+  const few = ['yes', 'no'].flatMap((sick) => rows.filter((row) => row.sick === sick).slice(0, 7));
+  assert.is((await new LogisticRegression({ ...threads, costs }).fit(few, 'sick')).threshold, 0.2);
+});
+
 test.after(close);
 test.run();
