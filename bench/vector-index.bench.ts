@@ -6,8 +6,11 @@
 //   --distinct N  distinct vectors of `million`. The others are copies, which take their memory but no time for links
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { sumBy, upTo } from '../src/base/lists.ts';
 import { createPrng, shuffle } from '../src/base/prng.ts';
 import { digits, parameter, smoke, table } from './bench.ts';
@@ -159,11 +162,21 @@ async function churn(trial: Trial, [emptyBytes, freshBytes]: readonly [number, n
   return [digits(upsertMs), digits(deleteMs), recall.toFixed(3), `${ef}`, `${deleted}`, ...memory];
 }
 
+/** Buffers are released in the background. */
+async function collectGarbage(): Promise<void> {
+  setFlagsFromString('--expose-gc');
+  (runInNewContext('gc') as () => void)();
+  await sleep(1000);
+}
+
 /** An index that is kept cannot leave memory for the next one to reuse. */
 const kept: Trial[] = [];
 
 async function measureChurn(set: DataSet, index: Contestant) {
-  const [trial, emptyBytes] = [createTrial(index, set), process.memoryUsage.rss()];
+  const trial = createTrial(index, set);
+  // Garbage of the loading would be freed while the index grows, and hide as much of it.
+  await collectGarbage();
+  const emptyBytes = process.memoryUsage.rss();
   kept.push(trial);
   await trial.upsert(upTo(size));
   return churn(trial, [emptyBytes, trial.readPeakBytes()]);
