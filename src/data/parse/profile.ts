@@ -81,7 +81,8 @@ function collectTexts(
     top.sort((a, b) => readCount(b) - readCount(a));
     commonest.set(column, top.slice(0, TOP_TEXTS));
   }
-  const counted = reported.push(...[...commonest.values()].flat());
+  for (const top of commonest.values()) reported.push(...top);
+  const counted = reported.length;
   for (const sample of samples.values()) reported.push(...sample);
   const words = reported.map((entry) => {
     const [at, type] = [read(entry, 'at'), read(entry, 'valueType')];

@@ -111,4 +111,15 @@ test('KNeighborsClassifier: standardized rows of many categories are stored spar
   assert.equal(await model.predict(rows), y);
 });
 
+test('a linear model explains a column with more categories than a call has arguments', async () => {
+  const shops = upTo(130_000).map((i) => ({ shop: `shop ${i}`, amount: i % 2 }));
+  const options = { alpha: 1, maxIter: 2, threads: 1, table: { categorical: ['shop'] } };
+  const model = await new P.Ridge(options).fit(shops, 'amount');
+  assert.ok(model.columns.length > 125_000, `${model.columns.length} columns`);
+  assert.equal(
+    (await model.explain()).columns.map(({ name }) => name),
+    ['shop'],
+  );
+});
+
 test.run();

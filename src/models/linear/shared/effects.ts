@@ -1,4 +1,5 @@
 // How each column of a linear model affects the score: for a typical change of the column, and for each of its values.
+import { sumBy } from '../../../base/lists.ts';
 import { lastItem } from '../../../base/assert.ts';
 import type { FeatureColumn } from '../../../engine/dataset/schema.ts';
 import { Z_95 } from '../../metrics/margins.ts';
@@ -54,7 +55,7 @@ function computeMargin({ errors }: ExplainedModel, columns: readonly number[], s
   const columnErrors = columns.map((column) => errors[column] ?? 0);
   return (
     columnErrors.every((error) => error > 0) && {
-      margin: size * Z_95 * Math.hypot(...columnErrors),
+      margin: size * Z_95 * Math.sqrt(sumBy(columnErrors, (error) => error ** 2)),
     }
   );
 }

@@ -1,4 +1,5 @@
 // Explains linear models: the effect of a change of a column on the score, in the units of the file.
+import { maxBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel, ColumnFacts } from '../../core/model.ts';
@@ -27,7 +28,7 @@ const minorFraction = 0.1;
 /** Standard deviation of a field's contribution to the score; its categories exclude each other. */
 function computeImportance(model: ExplainedModel, { columns, feature }: Field): number {
   const weights = columns.map(model.getSensitivity);
-  if (model.seen === undefined) return Math.max(...weights.map(Math.abs));
+  if (model.seen === undefined) return maxBy(weights, Math.abs);
   const moments = columns.map((column) => getColumnMoments(model, column));
   const sum = (term: (weight: number, moment: ColumnMoments) => number) =>
     weights.reduce((total, weight, i) => total + term(weight, moments[i]!), 0);
