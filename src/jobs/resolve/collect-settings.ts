@@ -171,14 +171,13 @@ export function selectFullTraining({ options, targets, full }: Settings): Settin
   return { options: Object.fromEntries(Object.entries(options).filter(isKept)) };
 }
 
-/** The model's settings. Where it has only the unit of a value, the value is in `given`, and keeps the unit unless it is the user's. */
+/** The model's settings. Where it has only the unit of a value, the value is in `given`. */
 const addUnits = (given: SettingMap, chosen: SettingMap = {}): SettingMap =>
   Object.fromEntries(
     Object.entries(chosen).flatMap(([name, own]) => {
       const setting = given[name === 'ridgeAlpha' ? 'alpha' : name];
       if (own.source !== 'user') return [[name, own]];
-      const isOpen = name in given && (setting?.source === 'default' || setting?.by !== undefined);
-      return isOpen ? [[name, { ...setting, unit: own.unit! }]] : [];
+      return setting && name in given ? [[name, { ...setting, unit: own.unit! }]] : [];
     }),
   );
 

@@ -12,12 +12,14 @@ import { isPerRun } from '../../models/core/options/per-run.ts';
 import { toOptionText } from '../../base/option-text.ts';
 import {
   isChoice,
+  isConverted,
   penaltyNames,
   type Setting,
   type SettingMap,
   type Settings,
 } from '../../models/core/settings/settings.ts';
 import { isEnsemble } from '../../models/ensemble/stored.ts';
+import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
 import { omitUndefined } from '../../base/optional-fields.ts';
 import { nameTargets, runLengths, selectFullTraining } from './collect-settings.ts';
 import { isSetByUser, type OptionSources } from '../../models/core/settings/sources.ts';
@@ -128,7 +130,13 @@ export function explainReplayFailure(thrown: unknown): unknown {
   return editMessage(thrown, (text) => msg`${text}\n${hint}`);
 }
 
-/** The call that replays. `values`: its options, its label, and any lists of margins and weights. */
+/** The options of a decision, as settings store them. */
+export const toDecisionValues = ({ label, costs }: ThresholdSpec = {}) => ({
+  positive: label,
+  costs: costs && [costs.missed, costs.falseAlarm],
+});
+
+/** The call that replays. `values`: its options, its label, its decision, and any lists of margins and weights. */
 type Call = {
   readonly sources: OptionSources;
   readonly values: Readonly<Record<string, unknown>>;
@@ -153,14 +161,13 @@ export function selectReplayed(
     hasOtherTarget ||
     hasMargins !== Boolean(read('base-margin') ?? stored['baseMargin']) ||
     specs.some((spec) => !isPerRun(spec) && isChanged(spec.name));
-  const groups = [...linkedSettings, ['threshold', 'costs']];
-  const linked = groups.filter((group) => group.some((name) => isSetByUser(sources, name)));
-  if (hasOtherTarget || isSetByUser(sources, 'positive'))
-    linked.push(['positive', 'threshold', 'costs']);
+  const linked = linkedSettings.filter((group) => group.some((name) => isSetByUser(sources, name)));
+  if (isSetByUser(sources, 'threshold') || isChanged('costs')) linked.push(['threshold', 'costs']);
+  if (hasOtherTarget || isChanged('positive')) linked.push(['positive', 'threshold', 'costs']);
   // A threshold suits the probabilities that it was tuned on. The user's own penalty does not follow the weights' unit.
   const mayRescale =
     Boolean(read('sample-weight') ?? stored['sampleWeight']) &&
-    penaltyNames.some((name) => options[name] && !options[name].unit);
+    penaltyNames.some((name) => options[name] && !isConverted(options[name]));
   if (input['costs'] && !isUpdate && (isOpen || mayRescale)) linked.push(['threshold']);
   // An update finds its own length, which guards against forgetting.
   if (isUpdate)
@@ -170,11 +177,22 @@ export function selectReplayed(
     );
   // The page is an output of one training.
   const replaced = new Set(['page', ...Object.keys(sources), ...linked.flat()]);
+  const keep = (name: string, setting: Setting, mayOpen: boolean): Setting | undefined => {
+    const { value, unit } = setting;
+    // What the user repeats stays on record, for the choices that depend on it.
+    if (isSetByUser(sources, name) && read(name) !== 'auto' && !isChanged(name)) {
+      if (unit !== undefined) return { value, source: 'user', unit };
+      if (name === 'costs') return { value, source: 'user' };
+    }
+    const marked = markReplayed(setting);
+    return replaced.has(name) || (mayOpen && isChoice(name, marked)) ? undefined : marked;
+  };
   const select = (settings: SettingMap, mayOpen = isOpen): SettingMap =>
     Object.fromEntries(
-      Object.entries(settings)
-        .map(([name, setting]) => [name, markReplayed(setting)] as const)
-        .filter(([name, setting]) => !replaced.has(name) && !(mayOpen && isChoice(name, setting))),
+      Object.entries(settings).flatMap(([name, setting]) => {
+        const kept = keep(name, setting, mayOpen);
+        return kept ? [[name, kept]] : [];
+      }),
     );
   const byTarget = Object.entries(targets ?? {}).map(([name, own]) => [name, select(own)] as const);
   return {

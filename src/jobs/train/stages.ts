@@ -64,7 +64,8 @@ function warnOfUntunedCosts(
   thresholdSpec: ThresholdSpec | undefined,
   { operatingPoint: point }: ReturnType<typeof createThresholdMetadata>,
 ): void {
-  if (thresholdSpec?.costs === undefined || point === undefined) return;
+  const { costs, threshold } = thresholdSpec ?? {};
+  if (costs === undefined || threshold !== undefined || point === undefined) return;
   const reason = msg`no held-out rows were used to tune --cost`;
   const caveat = 'which is optimal if the probabilities are calibrated';
   warn(msg`${reason}: the threshold is ${point.threshold}, ${caveat}`);

@@ -81,7 +81,7 @@ for (const [Class, options, rows, name, by] of cases) {
 
 test("settings: Ridge's alpha keeps its unit, also on another batch", async () => {
   const model = await fit(P.Ridge, { alpha: 30 }, tall);
-  assert.equal(model.summary.settings!.options['alpha'], { value: 30, source: 'user' });
+  assert.equal(model.summary.settings!.options['alpha'], { value: 30, source: 'user', unit: 1 });
   const { coef } = await fit(P.Ridge, { alpha: 30 }, tall.slice(0, 50));
   assert.equal((await fit(P.Ridge, { settings: model }, tall.slice(0, 50))).coef, coef);
 });

@@ -150,7 +150,7 @@ async function hasEffect(
       assert.is(setting?.value, first.result.settings!.options[name]!.value, flag);
       return undefined;
     }
-    assert.equal(setting, { value: written.value, source: 'user' }, flag);
+    assert.equal([setting?.value, setting?.source], [written.value, 'user'], flag);
     seen.add(JSON.stringify([result.modelHash, readCard(directory).facts]));
     if (seen.size > 1) return true;
   }
@@ -177,7 +177,8 @@ async function checkOnTwoHosts(variant: Variant, spec: OptionSpec) {
     trainSimulated(parseTrainJob(formatTraining(variant, training)), threads, noFaults, trace);
   const trained = await train().catch(ignoreRefusal);
   if (trained === undefined) return;
-  assert.equal(trained.done.settings!.options[name], { value: written.value, source: 'user' });
+  const { value, source } = trained.done.settings!.options[name]!;
+  assert.equal([value, source], [written.value, 'user']);
   if (homonyms.test(option) || adjustedToHosts.test(option)) return;
   if (typeof written.value === 'number' && values.size > 0)
     assert.ok(values.has(written.value), `${written.value} has become ${[...values].join()}`);

@@ -96,6 +96,23 @@ test('a replay follows the unit of a matrix, and leaves a value of the user as i
   }
 });
 
+test('a replay chooses again if a value of the user has another effect in a new unit', async () => {
+  for (const [name, own, data, column] of [
+    ['SVC', { C: 0.5 }, classify(rows), 'weight'],
+    ['GradientBoostingRegressor', { ...quick, minChildWeight: 9000 }, rows, 'weight'],
+    ['ElasticNet', { loss: 'huber', delta: 0.5, cv: 3 }, rows, 'amount'],
+  ] as const) {
+    const given = { ...own, sampleWeight: 'weight' };
+    const settings = await fit(name, given, scale(data, column, 2 ** -12));
+    const fresh = await fit(name, given, data);
+    for (const repeated of [{}, given]) {
+      const again = await fit(name, { ...repeated, settings }, data);
+      assert.equal(await respond(again), await respond(fresh), name);
+    }
+    assert.equal(listChosen(await fit(name, { settings: fresh }, data.slice(20))), [], name);
+  }
+});
+
 test('a replay chooses again if an option, the margins or the sign of the labels change', async () => {
   const name = 'GradientBoostingRegressor';
   const first = await fit(name, { ...quick, maxDepth: 2 });
@@ -143,6 +160,19 @@ test('costs choose the threshold of a replay again if its probabilities may diff
   const settings = await fit(name, own, data);
   const first = await read(name, own, data);
   assert.is(await read(name, { settings }, data.slice(50)), first);
+  const repeated = {
+    ...own,
+    settings,
+    positive: settings.summary.settings!.input!['positive']!.value,
+  };
+  assert.is(await read(name, repeated, data.slice(50)), first, 'the same costs change nothing');
+  const chained = { settings: await fit(name, repeated, data), C: 1e-4 };
+  assert.is(await read(name, chained, data), await read(name, { ...own, C: 1e-4 }, data));
+  const cheap = { costs: { falseNegative: 1, falsePositive: 3 } };
+  assert.is(
+    await read(name, { settings, ...cheap }, data),
+    await read(name, { C: 1, ...cheap }, data),
+  );
   const tiny = { sampleWeight: data.map(() => 1e-4) };
   for (const [options, call] of [[{ C: 1e-4 }], [{}, tiny]] as const) {
     const fresh = await read(name, { ...own, ...options }, data, call);
@@ -164,6 +194,9 @@ test('costs choose the threshold of a replay again if its probabilities may diff
     assert.is.not(strong, weak);
     assert.is(await train('c', { settings: join(folder, 'a') }), strong);
     assert.is(await train('d', { settings: join(folder, 'c'), options }), weak);
+    writeFileSync(path, [Object.keys(data[0]!), ...data.slice(50).map(Object.values)].join('\n'));
+    assert.is(await train('e', { settings: join(folder, 'a'), costs }), strong);
+    assert.is.not(await train('f', { costs, options: { C: 1 } }), strong);
   });
 });
 

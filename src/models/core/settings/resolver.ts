@@ -3,7 +3,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { AnyFacts, Checkpointer, Session, TrainRequest } from '../model.ts';
 import type { FitResult } from '../train/fit-result.ts';
-import { isChoice, type Setting, type SettingMap } from './settings.ts';
+import { isChoice, isConverted, type Setting, type SettingMap } from './settings.ts';
 
 /** Records the choices of a model. `Chosen`: the settings that it may choose. They are options, or have names of their own. */
 export type Resolver<Chosen> = {
@@ -15,11 +15,17 @@ export type Resolver<Chosen> = {
   applyRule<Name extends keyof Chosen>(by: string, values: Pick<Chosen, Name>): Pick<Chosen, Name>;
   /** Takes the winner of the trial `by`, in place of what rules have chosen. None of its settings may be fixed. */
   acceptTrial(by: string, winner: Partial<Chosen>): void;
-  /** Declares the unit that settings have on this data. Replayed choices are converted to it, in the options too. */
-  followUnits(units: Readonly<Record<string, number>>): void;
+  /**
+   * Declares the unit that settings have on this data. Replayed choices are converted to it, in the options too. The user's
+   * values are not: returns true if one of them now has another effect than the replayed choices were made for.
+   */
+  followUnits(units: Readonly<Record<string, number>>): boolean;
   /** Opens the replayed choices again, in the options too: the data no longer allows them. */
   reopen(): void;
 };
+
+/** Trials compare values that are at least this factor apart, so a smaller change of a unit changes no choice. */
+const unitTolerance = 2;
 
 const listFixed = (values: object) =>
   Object.entries(values).filter(([, value]) => value !== undefined && value !== 'auto');
@@ -35,21 +41,28 @@ export function createResolver<Chosen>(
   replayed: SettingMap = {},
   checkpoint?: StoredSettings,
 ) {
+  let isReopened = false;
   const fixed = Object.fromEntries([...listFixed(toValues(replayed)), ...listFixed(given)]);
   const options: Record<string, unknown> = { ...given, ...fixed };
   const [chosen, scaled]: [Record<string, Setting>, Record<string, Setting>] = [{}, {}];
   const resolver: Resolver<Chosen> = {
     fixed: fixed as Partial<Chosen>,
     followUnits(units) {
+      let isChanged = false;
       for (const [name, unit] of Object.entries(units).filter(([, size]) => size > 0)) {
         const earlier = name in fixed ? replayed[name] : undefined;
-        const value = Number(earlier?.value) * (unit / (earlier?.unit ?? unit));
-        if (earlier?.unit) options[name] = fixed[name] = value;
+        const factor = unit / (earlier?.unit ?? unit);
+        const value = Number(earlier?.value) * factor;
+        const follows = earlier !== undefined && isConverted(earlier);
+        if (follows) options[name] = fixed[name] = value;
+        else isChanged ||= Math.max(factor, 1 / factor) >= unitTolerance;
         // The job knows whose the other values are.
-        scaled[name] = { ...(earlier?.unit ? earlier : { source: 'user' }), value, unit };
+        scaled[name] = { ...(follows ? earlier : { source: 'user' }), value, unit };
       }
+      return isChanged && !isReopened;
     },
     reopen() {
+      isReopened = true;
       for (const [name, setting] of Object.entries(replayed))
         if (isChoice(name, setting)) [fixed, options].forEach((values) => delete values[name]);
     },

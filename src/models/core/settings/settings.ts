@@ -8,7 +8,7 @@ export type Setting = {
   readonly source: 'user' | 'default' | 'rule' | 'trial' | 'replay';
   /** The name of the rule or trial. A replay keeps it, has `default` for a constant, and none for a value of the user. */
   readonly by?: string;
-  /** For a choice that follows the scale of the weights, the target or the features: that scale. A replay keeps value / unit. */
+  /** For a value whose effect depends on the scale of the weights, the target or the features: that scale. A replay keeps value / unit, unless the value is the user's. */
   readonly unit?: number;
 };
 
@@ -39,6 +39,10 @@ export const penaltyNames: readonly string[] = ['C', 'lambda', 'alpha', 'ridgeAl
 /** True for a hyperparameter that was chosen for one problem, and is chosen again for another. A default penalty is one. */
 export const isChoice = (name: string, { by }: Setting): boolean =>
   by === 'default' ? penaltyNames.includes(name) : by !== undefined && !lastingChoices.test(by);
+
+/** True if a replay converts the value to the unit of its data. */
+export const isConverted = ({ source, by, unit }: Setting): boolean =>
+  unit !== undefined && (by !== undefined || source === 'default');
 
 /** A replayed setting that is no option, for the stages that all models share. */
 export const getReplayed = (request: { readonly replayed?: Settings | undefined }, name: string) =>

@@ -159,7 +159,8 @@ async function resolveLambda(
     data,
     { poisson: 1, gamma: 2, tweedie: options.power }[String(options.loss)],
   ];
-  resolver.followUnits(power ? { alpha: labelScale ** (2 - power) } : { delta: labelScale });
+  const units = power ? { alpha: labelScale ** (2 - power) } : { delta: labelScale };
+  if (resolver.followUnits(units) && options.cv > 0) resolver.reopen();
   const huber =
     options.loss === 'huber' &&
     resolver.applyRule('huber-delta', {

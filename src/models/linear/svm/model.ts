@@ -145,17 +145,13 @@ async function resolveSvm(
   const { loss } = resolver.applyRule('svm-loss', { loss: resolveLoss(options) });
   if (options.kernel === 'linear') return void resolveC(resolver, getDefaultC(data));
   const shape = { width: countWeightColumns(data, options), hasIntercept: options.fitIntercept };
-  return resolveKernel(
-    session,
-    { ...request, options: { ...options, loss } },
-    {
-      resolver,
-      async measureAccuracy(own, training, rows) {
-        const { tensors } = await train(own, training);
-        return computeLinearAccuracy(own, rows, { ...(tensors as WeightAddresses), ...shape });
-      },
+  return resolveKernel(session, request, {
+    resolver,
+    async measureAccuracy(own, training, rows) {
+      const { tensors } = await train(own, { ...training, options: { ...training.options, loss } });
+      return computeLinearAccuracy(own, rows, { ...(tensors as WeightAddresses), ...shape });
     },
-  );
+  });
 }
 
 function trainSvm(session: Session, request: Request, scaling: Scaling | undefined) {

@@ -98,7 +98,7 @@ async function chooseLoss(
   return { loss: 'tweedie', hessianUnit: mean ** (2 - skewedPower) };
 }
 
-/** The loss, and the limits of the leaves, which are in the unit of its Hessians. Undefined if a replayed loss does not suit the labels. */
+/** The loss, and the limits of the leaves, which are in the unit of its Hessians. Undefined if the replayed choices do not suit the data. */
 async function resolveObjective(
   session: Session,
   table: BoostTable,
@@ -119,7 +119,8 @@ async function resolveObjective(
     options.task === 'ranking' ? Math.min(1, countEffectiveRows(table.data) / smallRankingRows) : 1;
   const rows = ((1 - share) * usual + share * ofMany) * size * countDefaultLeafRows(options);
   const minChildWeight = rows * row * (weights?.unit ?? 1);
-  resolver.followUnits({ minChildWeight: row * (weights?.unit ?? 1), regLambda: row });
+  if (resolver.followUnits({ minChildWeight: row * (weights?.unit ?? 1), regLambda: row }))
+    return undefined;
   const given = (['minChildWeight', 'regLambda'] as const).filter(resolver.isGiven);
   return {
     loss: loss.custom ? { ...loss, custom: { ...loss.custom, given } } : loss,

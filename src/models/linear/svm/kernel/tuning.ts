@@ -82,7 +82,8 @@ export async function resolveKernel(session: Session, request: Request, tuner: T
   const spread = options.standardize
     ? 1
     : (await computeMeanAndStdDev(session, data)).totalVariance;
-  tuner.resolver.followUnits({ C: getDefaultC(data), gamma: 1 / (spread || 1) });
+  if (tuner.resolver.followUnits({ C: getDefaultC(data), gamma: 1 / (spread || 1) }))
+    tuner.resolver.reopen();
   const fixedC = tuner.resolver.fixed.C ?? (options.lambda && invertPenalty(data, options.lambda));
   if (options.gamma !== undefined && fixedC !== undefined) return scaling;
   const mark = arena.mark();
