@@ -48,6 +48,7 @@ const kinds: readonly Kind[] = [
     rows: [4e5, 3e6],
     options: ['--n-components 16 --max-iter 4'],
   },
+  { name: 'fm', file: 'categories.csv', rows: [1e6], options: ['--max-iter 4'] },
   {
     name: 'mf',
     file: 'ratings.txt',

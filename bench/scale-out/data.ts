@@ -111,6 +111,21 @@ const createClicks =
     };
   };
 
+/** Like Avazu's click logs: 20 columns of hashed ids, with 20 to 400,000 values each. */
+const categories: Generator = (random, file) => {
+  const sizes = Array.from({ length: 20 }, (_, i) => [20, 300, 5000, 60_000, 400_000][i % 5]!);
+  file.text(`${sizes.map((_, i) => `c${i}`).join()},click`).endLine();
+  return () => {
+    const ids = sizes.map((size) => random.zipf(size));
+    for (const id of ids)
+      file
+        .text('id')
+        .integer((id * 7919) % 1_000_003, 7)
+        .text(',');
+    file.integer(random.coin(((ids[0]! + ids[1]!) % 2) + (ids[3]! % 3) / 2 - 2)).endLine();
+  };
+};
+
 /** Like HIGGS: 21 measured and 7 derived features, and a boundary that is not linear. */
 const particles: Generator = (random, file) => {
   const x = new Float64Array(28);
@@ -161,6 +176,7 @@ const generators = {
   'clicks.svm': createClicks(0, 'train'),
   'pairwise-clicks.svm': createClicks(4, 'train'),
   'pairwise-clicks-test.svm': createClicks(4, 'test'),
+  'categories.csv': categories,
   'particles.csv': particles,
   'ratings.txt': ratings,
 } as const;
