@@ -1,6 +1,7 @@
 // Columns with thousands of values: the rows per value decide whether they are categories.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { formatMessage } from '../../src/base/message.ts';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 import { put, startHost, withChunks } from '../helpers/loading.ts';
@@ -68,6 +69,11 @@ test('many categories: a chunk may have more than 32,768 values, and a column ke
   assert.equal(await countCategories(file, { coded: true, manyCategories: true }), {
     item: 65_536,
   });
+  const { warnings } = await loadSamples([file], { label: 'y', manyCategories: true }, host);
+  assert.match(
+    formatMessage(warnings[0]!),
+    /2320 cells have values too rare to be among its 65536 categories/,
+  );
 });
 
 test('many categories: IDs that round to the same float64 are not listed', async () => {

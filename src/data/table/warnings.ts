@@ -151,7 +151,10 @@ export function warnOfUnreadCells(
     // With `coded`, training omits rare categories on purpose, so do not warn about them.
     if (!('categories' in feature) || feature.aside || (like === undefined && coded === true))
       return [];
-    const lacks = 'not seen in training';
+    const lacks =
+      like === undefined
+        ? `too rare to be among its ${feature.categories.length} categories`
+        : 'not seen in training';
     return [describe(`has a value ${lacks}`, `have values ${lacks}`)];
   });
 }
