@@ -100,6 +100,11 @@ function search(p: usize, one: v128, other: v128): usize {
   return p - 16 + ctz(mask);
 }
 
+@inline
+export function findLineFeed(p: usize): usize {
+  return search(p, i8x16.splat(10), i8x16.splat(10));
+}
+
 /** Sets the delimiter of cells for `findTextEnd`. 32 stands for blanks and tabs. */
 export function setDelimiter(state: usize, delimiter: u32): void {
   v128.store(state, i8x16.splat(<i8>delimiter), ENDS);

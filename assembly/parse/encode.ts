@@ -15,7 +15,7 @@ import {
   AS_DATE, AS_ID, AS_LABEL, AS_NUMBER_LABEL, AS_PART, AS_ROW, AS_SINCE, AS_TEXT, AS_WORDS, EVERY_TEXT, INCOMPLETE, KEEPS_NA, MEANING, NOT_DATA,
   ONE_HOT, ONLY_PLAIN, PLAN, SHIFTED, SKIP, UNLABELLED, UNREADABLE, ZONED, findZone, interpretText, parsesCells,
 } from './plan';
-import { findKnownText } from './table';
+import { findKnownText, prefetchKnownTexts } from './table';
 import { text_bag, word_documents } from './words';
 import { shiftInstant } from './zones';
 import { stateAt } from './state';
@@ -144,6 +144,9 @@ function shiftInstants(rows: i32, zone: usize, cells: usize): void {
   }
 }
 
+/** The lookups of so many texts fit into the first-level cache. */
+const PREFETCHED_TEXTS = 64;
+
 /** Reads a record of numbers, dates or categories. `work`: its arrays. */
 function readValues(
   rows: i32, column: usize, field: i32, step: usize, record: i32, table: usize, gaps: i32, meanings: usize, lines: usize,
@@ -154,8 +157,9 @@ function readValues(
   if (loadValueType(column) == INSTANT_VALUES && findZone(step) != 0) shiftInstants(rows, findZone(step), values);
   if (count > 0) {
     for (let code = 0; code < count; code++) {
-      const entry = locateEntry(column, code);
-      interpretText(load<u32>(entry), load<u32>(entry, 4), step, record, table, gaps, state, meanings + <usize>code * MEANING);
+      const entry = locateEntry(column, code), meaning = meanings + <usize>code * MEANING;
+      if (isText && code % PREFETCHED_TEXTS == 0) prefetchKnownTexts(table, record, min(PREFETCHED_TEXTS, count - code), entry, meaning);
+      interpretText(load<u32>(entry), load<u32>(entry, 4), step, record, table, gaps, state, meaning);
     }
     values = work;
     if (parsesCells(step)) {

@@ -6,7 +6,7 @@
 //
 // The number of slots is a power of two. The caller makes sure that at most half of them are used.
 
-import { hashText, isSameText } from './cells';
+import { findLineFeed, hashText, isSameText } from './cells';
 
 @binding
 @unmanaged
@@ -119,14 +119,34 @@ export function ids_merge(block: usize, table: usize, numbers: usize): void {
   }
 }
 
+/** The lookups of so many texts fit into the first-level cache. */
+const PREFETCHED_IDS: usize = 64;
+
+/** Reads the slots, entries and texts for the hashes [first, last), and overwrites these. See `prefetchKnownTexts` in table.ts. */
+@inline
+function prefetchIds(table: usize, first: usize, last: usize): void {
+  const mask = idTableAt(table).mask, slots: usize = idTableAt(table).slots, entries: usize = idTableAt(table).entries;
+  if (idTableAt(table).count == 0) return;
+  for (let at = first; at < last; at += 4) store<i32>(at, load<i32>(slots + (<usize>(load<u32>(at) & mask) << 2)));
+  for (let at = first; at < last; at += 4) store<u32>(at, load<u32>(entries + <usize>max(load<i32>(at) - 1, 0) * ENTRY_BYTES));
+  for (let at = first; at < last; at += 4) store<u32>(at, load<u8>(load<usize>(at)));
+}
+
 /** Looks up each line of [p, end) in the table, adding new texts. numbers[i] gets the entry of line i. */
 export function ids_lines(p: usize, end: usize, table: usize, numbers: usize): void {
   while (p < end) {
-    let q = p;
-    while (load<u8>(q) != 10) q++;
-    store<i32>(numbers, internId(table, p, <i32>(q - p), hashId(p, <i32>(q - p))));
-    numbers += 4;
-    p = q + 1;
+    let last = numbers;
+    for (let at = p; at < end && last < numbers + 4 * PREFETCHED_IDS; last += 4) {
+      const feed = findLineFeed(at);
+      store<u32>(last, hashId(at, <i32>(feed - at)));
+      at = feed + 1;
+    }
+    prefetchIds(table, numbers, last);
+    for (; numbers < last; numbers += 4) {
+      const bytes = <i32>(findLineFeed(p) - p);
+      store<i32>(numbers, internId(table, p, bytes, hashId(p, bytes)));
+      p += bytes + 1;
+    }
   }
 }
 

@@ -423,13 +423,14 @@ function clearStats(stats: usize): void {
  *
  *   asTexts      a byte for each field: 1 if its numbers are counted as texts, too
  *   missing      a table of further texts that mean a missing value (table.ts), or 0
+ *   onlyLists    the texts are counted, but not parsed, so `facts` are incomplete
  *   facts        count × 432 bytes
  *   texts        (1 + count · rows) × 32 bytes
  *   entryFacts   (rows + 1) × 16 bytes
  *   slots        (4 · rows + 1) × u32
  */
 export function table_profile(
-  rows: i32, first: i32, count: i32, columns: usize, state: usize, asTexts: usize, distinctMax: i32, missing: usize,
+  rows: i32, first: i32, count: i32, columns: usize, state: usize, asTexts: usize, distinctMax: i32, missing: usize, onlyLists: bool,
   facts: usize, texts: usize, entryFacts: usize, slots: usize,
 ): void {
   const slotCount: u32 = 1 << (32 - clz(2 * max(min(rows, distinctMax), 1) - 1));
@@ -457,6 +458,7 @@ export function table_profile(
     for (let i = listed + 1; i <= load<i32>(texts); i++) {
       const record = texts + <usize>i * TEXT_RECORD, at: usize = textAt(record).at;
       textAt(record).column = field;
+      if (onlyLists) continue;
       if ((textAt(record).isNumber | textAt(record).valueType) == 0) recordText(stats, at, at + textAt(record).bytes, textAt(record).occurrences, state);
     }
     const others = load<i32>(stats + OTHERS);

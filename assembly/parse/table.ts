@@ -44,6 +44,19 @@ export function findKnownText(table: usize, column: i32, at: usize, end: usize):
   return 0;
 }
 
+/**
+ * Reads what `findKnownText` will need for `count` texts, which are pairs of u32 at `texts`. A lookup in a large table waits for
+ * three cache misses in a row. In loops this short, those of different texts overlap. `scratch`: count × u32.
+ */
+export function prefetchKnownTexts(table: usize, column: i32, count: i32, texts: usize, scratch: usize): void {
+  if (load<i32>(table) == 0) return;
+  const mask: u64 = load<u32>(table, 4), entries = table + KNOWN_SLOTS + (<usize>(mask + 1) << 2), end = scratch + (<usize>count << 2);
+  for (let at = scratch; at < end; at += 4, texts += 8) store<u32>(at, <u32>(hashText(load<u32>(texts), load<u32>(texts, 4), column) & mask));
+  for (let at = scratch; at < end; at += 4) store<i32>(at, load<i32>(table + KNOWN_SLOTS + (load<usize>(at) << 2)));
+  for (let at = scratch; at < end; at += 4) store<u32>(at, load<u32>(entries + <usize>max(load<i32>(at) - 1, 0) * KNOWN));
+  for (let at = scratch; at < end; at += 4) store<u32>(at, load<u8>(load<usize>(at)));
+}
+
 /** Looks up the text [at, end) under column 0, and writes its value (f64) to `to`. Returns false if it is unknown. */
 export function readKnownValue(table: usize, at: usize, end: usize, to: usize): bool {
   const entry = findKnownText(table, 0, at, end);

@@ -41,6 +41,16 @@ function readTexts(lab: Lab, { table, cell }: ReturnType<typeof makeTable>): str
 
 const ids = ['a', 'b', '', '12345678', '123456789', 'é', 'a', '12345678', 'b b'];
 
+onEveryBuild('ids: lines get their entries across the groups that are prefetched', (lab) => {
+  for (const count of [63, 64, 65, 200]) {
+    lab.reset();
+    const { table } = makeTable(lab, { shared: true });
+    const entries = Array.from({ length: count }, (_, i) => i % 40);
+    const lines = entries.map((entry) => 'x'.repeat(entry % 3 ? 0 : 17) + entry);
+    for (const _ of [1, 2]) assert.equal(enter(lab, table, lines), entries);
+  }
+});
+
 onEveryBuild('ids: equal strings of any length share one entry', (lab) => {
   lab.reset();
   const made = makeTable(lab, { shared: true });

@@ -173,7 +173,7 @@ function profileBatch(batch: StagedBatch, rules: ProfileRules): void {
   };
   arena.wipe(buffers.asTexts, fields);
   for (const field of rules.asTexts) arena.u8[buffers.asTexts + field] = 1;
-  const isFirst = done.profile === undefined;
+  const [isFirst, onlyLists] = [done.profile === undefined, rules.counting ? 1 : 0];
   const { facts, firstNonNumeric, textCounts } = (done.profile ??= {
     // Shared memory is not copied again when it is posted to another thread.
     facts: new Uint8Array(new SharedArrayBuffer(fields * STATS_BYTES)),
@@ -183,7 +183,7 @@ function profileBatch(batch: StagedBatch, rules: ProfileRules): void {
   for (let first = 0; first < fields; first += groupColumns) {
     const count = Math.min(groupColumns, fields - first);
     const group = { rows, first, count, columns, state };
-    callParseKernel(thread, 'table_profile', { ...rules, ...buffers, ...group });
+    callParseKernel(thread, 'table_profile', { ...rules, ...buffers, ...group, onlyLists });
     if (rules.counting) {
       countTexts(thread, buffers.texts, rules.counting);
       continue;
