@@ -12,6 +12,8 @@ import { mf } from '../../src/models/factors/mf/model.ts';
 import { boosting } from '../../src/models/trees/boosting/model.ts';
 import { preferSingleHost } from '../../src/models/core/parallel/single-host.ts';
 import { lda } from '../../src/models/topics/lda/model.ts';
+import { fm } from '../../src/models/factors/fm/model.ts';
+import { umap } from '../../src/models/umap/model.ts';
 import { withFolder } from '../helpers/command.ts';
 import { trainWithCheckpoints } from '../helpers/large-states.ts';
 import { smallData } from '../helpers/small-data.ts';
@@ -22,6 +24,7 @@ const { classes, texts } = smallData('single-host-models');
 for (const line of [
   `lda ${texts} --n-components 4 --max-iter 3 --test 20%`,
   `kmeans ${classes} --n-clusters 4 --batch-size 30 --max-iter 3`,
+  `umap ${classes} --max-iter 12`,
 ]) {
   test(`single host: ${line.split(' ')[0]} with small steps trains on rank 0 and matches one host`, () =>
     withFolder(async (folder) => {
@@ -73,6 +76,8 @@ test('single host: a slow link is worth using only for larger data, and noise on
     [boosting, dense(2.2e6, 28), dense(1e8, 28)],
     [lda, corpus(2e6), corpus(1e8)],
     [logistic, sparse(1e7, 1e4), sparse(2e8, 1e4)],
+    [fm, sparse(1e7, 1e4), sparse(2e8, 1e4)],
+    [umap, dense(1e5, 30), dense(1e7, 30)],
   ] as const) {
     const alone = [0.05, 0.9, 50].map((ms) => choose(model as never, medium, ms) === 1);
     assert.equal(alone, [false, false, true], model.name);

@@ -109,8 +109,10 @@ export async function choosePartitionCount(
     { model, options: job.options, world },
     measureData(state.loaded.data),
   );
-  if (world.size === 1 || model.whole) return { partitions: bySize };
+  if (world.size === 1) return { partitions: bySize };
   const preferred = await chooseForHosts(training, state);
+  if (model.whole && !(preferred === 1 && (await canReloadJob(training))))
+    return { partitions: bySize };
   const partitions = preferred ?? bySize;
   if (partitions === undefined) return {};
   if (

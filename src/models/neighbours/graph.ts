@@ -12,6 +12,7 @@ import { estimateIndexBytes, indexPoints, type IndexOptions } from './hnsw/build
 import { createRelinker } from './hnsw/relink.ts';
 import { findHostShare } from './host-share.ts';
 import { queryPoints } from './query.ts';
+import { estimateSearchNs } from './search.ts';
 import {
   estimatePointBytes,
   storePoints,
@@ -151,6 +152,13 @@ export async function findNeighbourLists(session: Session, points: PointModel, q
   const lists = allocateLists(session.host.arena, points, query);
   await fillLists(session, points, { data: query.data, lists });
   return lists;
+}
+
+/** Approximate nanoseconds of `buildNeighbourGraph` on one thread. An index is built with one search of each row, and used with another. */
+export function estimateGraphNs(data: Samples, { algorithm }: Pick<GraphOptions, 'algorithm'>) {
+  const { m, efConstruction, efSearch } = graphIndex;
+  const visits = algorithm === 'approximate' ? 8 * m * (efConstruction + efSearch) : Infinity;
+  return estimateSearchNs(data, Math.min(data.rows, visits));
 }
 
 /** Bytes of the points, index and lists of `buildNeighbourGraph`, and of its searches' results. */

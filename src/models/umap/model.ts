@@ -18,7 +18,7 @@ import type { UmapFacts } from './one-row.ts';
 import { chooseEpochs, options, type UmapOptions } from './options.ts';
 import { placeRows } from './place.ts';
 import { countBlockColumns } from './spectral.ts';
-import { trainUmap } from './train.ts';
+import { chooseUmapPartitions, trainUmap } from './train.ts';
 
 export { createPlacer } from './one-row.ts';
 export type { UmapFacts };
@@ -69,6 +69,7 @@ export const umap = defineModel<'samples', typeof options, UmapFacts>({
     };
   },
   refuseWarmStart: () => 'new rows change the graph of all rows',
+  choosePartitions: chooseUmapPartitions,
   needs: estimateBytes,
   state(stored) {
     stored.floats('embedding', [checkPoints(stored), stored.count('nComponents', 1)]);

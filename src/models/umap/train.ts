@@ -1,5 +1,6 @@
 // Trains UMAP: neighbours, fuzzy graph, initial embedding, layout. Every host has all rows and the whole graph.
 import { SystemError } from '../../base/errors.ts';
+import type { LinkedHosts } from '../../base/link.ts';
 import { sumBy } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
@@ -7,16 +8,17 @@ import { forEachInSteps, type Steps } from '../../base/steps.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Session, Tensor, TrainRequest } from '../core/model.ts';
+import { preferSingleHost } from '../core/parallel/single-host.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import { run } from '../core/train/run.ts';
 import { denseTensor } from '../custom/trained-tables.ts';
-import { buildNeighbourGraph, type NeighbourLists } from '../neighbours/graph.ts';
+import { buildNeighbourGraph, estimateGraphNs, type NeighbourLists } from '../neighbours/graph.ts';
 import { fitCurve } from './curve.ts';
 import { buildFuzzyGraph } from './fuzzy-graph.ts';
 import { initializeEmbedding } from './initial.ts';
 import { epochClocks, umapLayout, type LayoutOptions } from './layout.ts';
 import type { UmapFacts } from './one-row.ts';
-import type { UmapOptions } from './options.ts';
+import { chooseEpochs, type UmapOptions } from './options.ts';
 
 type Request = TrainRequest<Samples, UmapOptions & { readonly epochs: number }>;
 type NeighbourGraph = Awaited<ReturnType<typeof buildNeighbourGraph>>;
@@ -27,6 +29,17 @@ const forceNs = 8;
 /** Approximate nanoseconds of an epoch on one thread. A row has about 2 log₂ k edges that are due in it. */
 const estimateEpochNs = (rows: number, { nNeighbors, negativeSampleRate }: UmapOptions) =>
   forceNs * rows * 2 * Math.log2(nNeighbors) * (1 + negativeSampleRate);
+
+/** A step is an epoch. At a staleness of 1, every second clock waits for the link. */
+export function chooseUmapPartitions(data: Samples, options: UmapOptions, hosts: LinkedHosts) {
+  const steps = chooseEpochs(data.rows);
+  return preferSingleHost(data, hosts, {
+    steps,
+    computeNs: estimateEpochNs(data.rows, options) + estimateGraphNs(data, options) / steps,
+    roundTrips: epochClocks / 2,
+    bytes: data.rows * (2 + options.nComponents),
+  });
+}
 
 function runLayout(session: Session, request: Request, options: LayoutOptions) {
   const { data, randomState, audit, policy, stalenessCap } = request;

@@ -23,9 +23,9 @@ import {
   fmOptions,
   minFmHoldoutRows,
   shardsModel,
-  trainsSerially,
   type FmOptions,
 } from './options.ts';
+import { chooseFmPartitions } from './parallelism.ts';
 import { predictFm } from './predict.ts';
 import { hasRandomOrder } from './row-order.ts';
 import { widenScales } from './scaling.ts';
@@ -130,7 +130,7 @@ export const fm = defineModel<'samples', typeof fmOptions, FmFacts>({
     options['shuffle'] === undefined &&
     data.targets === undefined &&
     (await hasRandomOrder(session, data)),
-  choosePartitions: (data, options) => (trainsSerially(data, options) ? 1 : undefined),
+  choosePartitions: chooseFmPartitions,
   spreads: ({ storage }) => storage === 'csr',
   mustNotSpill: () => undefined,
   needs: estimateBytes,

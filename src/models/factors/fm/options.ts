@@ -146,11 +146,13 @@ export const countBatchEntries = (data: Samples, options: FmOptions): number =>
   );
 
 /** A row takes about 100 ns, and half a nanosecond for each byte of its parameters. */
+export const estimateEpochNs = (data: Samples, options: FmOptions): number =>
+  100 * data.rows + (countEntries(data) * countRowBytes(data, options)) / 2;
+
 export function countUsefulWorkers(data: Samples, options: FmOptions, threads: number): number {
-  const rows = chooseBatchSize(data, options);
-  const rowNs = 100 + (countEntries(data) * countRowBytes(data, options)) / data.rows / 2;
-  const steps = (defaultMaxIter * data.rows) / rows;
-  return chooseWorkersForShortSteps({ steps, stepNs: rows * rowNs }, threads);
+  const clocks = data.rows / chooseBatchSize(data, options);
+  const work = { steps: defaultMaxIter * clocks, stepNs: estimateEpochNs(data, options) / clocks };
+  return chooseWorkersForShortSteps(work, threads);
 }
 
 /** True if the default batches are too small to share among workers. */

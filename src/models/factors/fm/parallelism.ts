@@ -1,10 +1,21 @@
 // Divides the training of a factorization machine into partitions.
+import type { LinkedHosts } from '../../../base/link.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { collective } from '../../../base/collective.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { defaultPartitionCount, hostPartitionRange } from '../../../base/world.ts';
 import { partitionRows } from '../../core/parallel/rows.ts';
 import type { Session } from '../../core/model.ts';
-import { countUsefulWorkers, trainsSerially, type FmRequest } from './options.ts';
+import { preferSingleHost } from '../../core/parallel/single-host.ts';
+import {
+  countUsefulWorkers,
+  defaultMaxIter,
+  estimateEpochNs,
+  shardsModel,
+  trainsSerially,
+  type FmOptions,
+  type FmRequest,
+} from './options.ts';
 
 /** Bulk-synchronous results depend on the partitions, so their number is fixed. Otherwise one per worker is fastest. */
 export async function chooseParallelism(
@@ -32,4 +43,20 @@ export async function chooseParallelism(
   const saved = isBsp ? checkpointer?.next?.kept.partitions : undefined;
   const partitions = given ?? saved ?? preferred;
   return { partitions, workers: Math.min(partitions, threads) };
+}
+
+/** The round trips of an epoch for each host: the more hosts there are, the shorter their rounds must be. */
+const epochTrips = 8;
+
+/** Rank 0 trains alone if its batches are too small to share, or if hosts would wait longer for the link than they save. */
+export function chooseFmPartitions(data: Samples, options: FmOptions, hosts: LinkedHosts) {
+  if (trainsSerially(data, options)) return 1;
+  if (shardsModel(data, options, hosts.size)) return undefined;
+  return preferSingleHost(data, hosts, {
+    steps: defaultMaxIter,
+    computeNs: estimateEpochNs(data, options),
+    roundTrips: 0,
+    linkTrips: epochTrips * hosts.size,
+    bytes: 0,
+  });
 }
