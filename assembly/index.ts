@@ -39,6 +39,7 @@ export { occurring_mark, occurring_weighed, occurring_count, occurring_number, o
 export { orthant_gradient, orthant_project, f64_weighted_dot, f64_weighted_axpy } from './linear/orthant';
 export { phase_targets, phase_residuals, phase_square_sums, phase_logistic_slopes, phase_logistic_entropy, phase_row_weights, phase_gradient, phase_excess, phase_penalty, phase_mark, phase_products } from './linear/phases';
 export { entries_standardize, rows_standardize, rows_standardize_reversibly, rows_unstandardize, entries_standardize_reversibly, entries_unstandardize, weights_restore } from './linear/standardize';
+export { update_scales, update_apply, update_gradient } from './linear/update';
 export { weights_round, weights_narrow, weights_map } from './linear/weights';
 export { medlda_sample, medlda_open } from './medlda/sample';
 export { medlda_tokens, medlda_lost, medlda_export, medlda_classes } from './medlda/tables';

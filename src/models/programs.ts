@@ -44,6 +44,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'lasso-solve': async () => (await import('./linear/solvers/working-set/program.ts')).workingSetProgram,
   'likeness-rows': async () => (await import('./linear/svm/kernel/program.ts')).rbfRows,
   'turn-points': async () => (await import('./linear/svm/kernel/program.ts')).whitenPoints,
+  'linear-update': async () => (await import('./linear/update/program.ts')).linearUpdate,
   'mixture-scores': async () => (await import('./mixture/expectation.ts')).mixtureScores,
   'mixture': async () => (await import('./mixture/program.ts')).mixtureProgram,
   'hnsw-link': async () => (await import('./neighbours/hnsw/link.ts')).hnswLink,

@@ -1,7 +1,15 @@
-// Kernels that place the contents of a trained model: assembly/models/mf-warm-start.ts, assembly/lda/warm-start.ts.
+// Kernels that place the contents of a trained model: assembly/models/mf-warm-start.ts, assembly/lda/warm-start.ts,
+// assembly/linear/update.ts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { floats, onEveryBuild, permutation, createTestPrng, type Lab } from '../helpers/lab.ts';
+import {
+  floats,
+  same,
+  onEveryBuild,
+  permutation,
+  createTestPrng,
+  type Lab,
+} from '../helpers/lab.ts';
 import { createSupervised } from '../helpers/medlda.ts';
 
 onEveryBuild(
@@ -172,5 +180,62 @@ onEveryBuild('medlda_begin draws initial topics from the warm-start model', (lab
   assert.equal([...lab.i32(totals, 3)], counts);
   lab.check('medlda_begin');
 });
+
+// Small integers and powers of two, so that every result is exact.
+onEveryBuild(
+  'update_scales, update_apply and update_gradient: a step in centred, scaled columns',
+  (lab) => {
+    const [list, centres, penalties] = [
+      [0, 2, 3],
+      [3, -5, 0],
+      [2, 8, 0],
+    ];
+    for (const width of [1, 2, 4]) {
+      lab.reset();
+      const fill = (rows: number, value: (i: number, k: number) => number) =>
+        Float64Array.from({ length: rows * width }, (_, at) =>
+          value(Math.floor(at / width), at % width),
+        );
+      const getScale = (i: number, k: number) => (k === 3 ? 0 : 2 ** -(i + k + 1));
+      const squares = fill(3, (i, k) => (getScale(i, k) ** -2 - penalties[i]!) / 2);
+      const scales = lab.output(3 * width * 8);
+      lab.kernels.update_scales(
+        3,
+        width,
+        2,
+        lab.input(squares),
+        lab.input(Float64Array.from(penalties)),
+        scales,
+      );
+      same(lab.f64(scales, 3 * width), fill(3, getScale), 'scales');
+
+      const columns = [
+        lab.input(Int32Array.from(list)),
+        lab.input(Float64Array.from(centres)),
+        scales,
+      ] as const;
+      const getStep = (i: number, k: number) => 7 - 3 * i + k;
+      const getChange = (i: number, k: number) => getScale(i, k) * getStep(i, k);
+      const weights = lab.output(fill(4, () => 99));
+      const saved = lab.input(fill(3, (i, k) => i - k));
+      lab.kernels.update_apply(3, width, ...columns, saved, lab.input(fill(3, getStep)), weights);
+      const moved = fill(4, (j, k) => {
+        const [i, shift] = [list.indexOf(j), 3 * getChange(0, k) - 5 * getChange(1, k)];
+        return i < 0 ? 99 : i - k + getChange(i, k) - (j === 3 ? shift : 0);
+      });
+      same(lab.f64(weights, 4 * width), moved, 'weights');
+
+      const getSlope = (j: number, k: number) => 1 + j * j + k;
+      const out = lab.output(3 * width * 8);
+      lab.kernels.update_gradient(3, width, ...columns, lab.input(fill(4, getSlope)), out);
+      const chained = fill(
+        3,
+        (i, k) => getScale(i, k) * (getSlope(list[i]!, k) - centres[i]! * getSlope(3, k)),
+      );
+      same(lab.f64(out, 3 * width), chained, 'gradient');
+      lab.check(`width=${width}`);
+    }
+  },
+);
 
 test.run();

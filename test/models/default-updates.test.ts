@@ -96,6 +96,60 @@ test('batches of one size add up', async () => {
   assert.ok((await model.score(rows)).rmse ** 2 < 1.25);
 });
 
+const toCount = (score: number) => Math.round(toAmount(score));
+
+for (const [name, options, toLabel] of some(
+  [
+    ['LogisticRegression', {}, toThree],
+    ['PoissonRegressor', {}, toCount],
+    ['LinearSVC', { loss: 'hinge', multiClass: 'one-vs-rest' }, toThree],
+    ['LinearSVC', { multiClass: 'crammer-singer' }, toThree],
+    ['LinearSVC', {}, toThree],
+    ['LinearSVR', { epsilon: 0 }, toNumber],
+    ['ElasticNet', { loss: 'huber' }, toNumber],
+  ] as const,
+  2,
+)) {
+  test(`${name} ${JSON.stringify(options)}: batches too small to prove a change follow it`, async () => {
+    const measure = async (model, rows: readonly object[]) => {
+      const { accuracy, deviance, rmse } = await model.score(rows);
+      return accuracy === undefined ? (deviance ?? rmse ** 2) : 1 - accuracy;
+    };
+    const [early, late] = [drawRows(60, toLabel), drawRows(120, toLabel, -1)];
+    const first = await fit(name, options, early, 'y');
+    let model = first;
+    for (const i of upTo(12))
+      model = await fit(name, { warmStart: model }, late.slice(10 * i, 10 * i + 10), 'y');
+    const rows = drawRows(1000, toLabel, -1);
+    const all = await fit(name, options, [...early, ...late], 'y');
+    const [before, after, best] = [
+      await measure(first, rows),
+      await measure(model, rows),
+      await measure(all, rows),
+    ];
+    assert.ok(after - best < (before - best) / 2, `${before} → ${after}; all rows: ${best}`);
+  });
+}
+
+test('a batch with fewer rows than weights gives the ridge of all rows, if the earlier columns are uncorrelated', async () => {
+  // Columns of a Hadamard matrix. The update counts one row more, which is 1 / 64 of the change.
+  const sign = (i: number, j: number) => (-1) ** sumBy([...(i & j).toString(2)]);
+  const toRow = (x: number[]) => ({
+    ...Object.fromEntries(x.map((value, j) => [`x${j}`, 50 + (j + 1) * value])),
+    y: toNumber(sumBy(upTo(width), (j) => weights[j]! * x[j]!)),
+  });
+  const early = upTo(64).map((i) => toRow(upTo(width).map((j) => sign(i, j + 1))));
+  const late = upTo(6).map(() => toRow(upTo(width).map(() => normal())));
+  const options = { alpha: 30, standardize: false };
+  const first = await fit('Ridge', options, early, 'y');
+  const updated = await fit('Ridge', { warmStart: first }, late, 'y');
+  const all = await fit('Ridge', options, [...early, ...late], 'y');
+  const measureDistance = ({ coef }) =>
+    Math.hypot(...upTo(width).map((j) => (j + 1) * (coef[j] - all.coef[j])));
+  const ratio = measureDistance(updated) / measureDistance(first);
+  assert.ok(ratio < 3 / 64, `${ratio}`);
+});
+
 test('a small batch keeps the zeros of a lasso, and teaches it a new category', async () => {
   const draw = (count: number, cities: readonly string[]) =>
     drawRows(count, toNumber).map((row, i) => {

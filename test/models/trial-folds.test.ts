@@ -62,4 +62,16 @@ test('a gain on one fold alone is no evidence for an update', () => {
   assert.is(choose([0.7, 0.7, 0.7, 0.7, 0.7]), 1);
 });
 
+test('the smaller its share of all rows, the clearer the gain that a batch needs', () => {
+  const folds = [0.7, 0.7, 0.7, 0.7, 0.7].map((after) => ({ before: 1, after, rows: 10 }));
+  const update = { data: { rows: 50, classes: [] }, from: { facts: { seenWeight: 49_950 } } };
+  assert.is(chooseUpdateShare({} as never, update as never, { folds, option: 'max-iter' }), 0.001);
+});
+
+test('two outliers among a few rows are no evidence for an update', () => {
+  const folds = [1e-9, 1e-9, 1, 1, 1].map((after) => ({ before: 1, after, rows: 2 }));
+  const update = { data: { rows: 10, classes: [] }, from: { facts: { seenWeight: 90 } } };
+  assert.is(chooseUpdateShare({} as never, update as never, { folds, option: 'max-iter' }), 0.1);
+});
+
 test.run();

@@ -145,6 +145,8 @@ export const kernelArguments = {
   entries_standardize_reversibly: ['n', 'index', 'value', 'shifts', 'factors', 'inverses', 'corrections'],
   entries_unstandardize: ['n', 'index', 'value', 'shifts', 'inverses', 'corrections'],
   weights_restore: ['d', 'K', 'factors', 'means', 'weights', 'intercepts', 'work'],
+  update_scales: ['count', 'width', 'curvature', 'squares', 'penalties', 'scales'],
+  update_gradient: ['count', 'width', 'list', 'centres', 'scales', 'gradient', 'out'],
   medlda_sample: ['first', 'last', 'low', 'high', 'stateLow', 'stateHigh', 'plan'],
   medlda_open: ['first', 'last', 'low', 'high', 'stateLow', 'stateHigh', 'plan'],
   medlda_tokens: ['documents', 'place', 'rowStart', 'index', 'count', 'starts', 'words'],

@@ -61,6 +61,7 @@ export const modelArguments = {
   f64_weighted_axpy: ['count', 'a', 'w', 'x', 'y'],
   phase_logistic_slopes: ['n', 't', 'c0', 'c1', 's0', 's1', 'y', 'z', 'g', 'sums'],
   rows_standardize: ['storage', 'rows', 'd', 'stride', 'scale', 'x', 'shifts', 'factors', 'outStride', 'out'],
+  update_apply: ['count', 'width', 'list', 'centres', 'scales', 'saved', 'step', 'weights'],
   weights_round: ['n', 'x', 'out'],
   weights_narrow: ['rows', 'count', 'xStride', 'x', 'outStride', 'out'],
   weights_map: ['d', 'K', 'w', 'b', 'map', 'out'],

@@ -353,7 +353,7 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     refit:
       Number(nInit) > 1
         ? undefined
-        : { readLoss: ({ meanDistance }) => meanDistance!, createBlend: blendCentres },
+        : { readLoss: ({ meanDistance }) => meanDistance!, blend: blendCentres },
     tensors: { centres: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
     scaling: {},
   }),

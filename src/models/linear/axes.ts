@@ -1,15 +1,16 @@
 // The axes of the tensors of linear models, for warm starts. core/warm-start/keep-weights.ts restores absent columns.
-import { findTensor, type Axes } from '../core/warm-start/axes.ts';
+import { findTensor, type Axes, type Refit } from '../core/warm-start/axes.ts';
 import type { TrainedModel } from '../core/model.ts';
-import { blendLinear } from './blend.ts';
+
+const refit: Refit = {
+  blend: async (session, update) =>
+    (await import('./update/blend.ts')).blendLinear(session, update),
+  weighsEarlierRows: true,
+};
 
 /** A single vector of weights serves for a number, or for exactly two classes. */
-export function linearAxes(from: TrainedModel, options: object): Axes {
-  const { l1Ratio = Number(from.model === 'lasso') } = options as { readonly l1Ratio?: number };
-  const common = {
-    sharedParameters: 'updated weights of the other columns',
-    refit: { createBlend: blendLinear(l1Ratio > 0 && from.facts['lambda'] !== 0) },
-  };
+export function linearAxes(from: TrainedModel): Axes {
+  const common = { sharedParameters: 'updated weights of the other columns', refit };
   if (findTensor(from, 'weights')!.shape.length === 1)
     return { tensors: { weights: { column: 0 } }, fixedClasses: true, ...common };
   return {

@@ -26,7 +26,7 @@ const maxErrorRatio = 1.1;
 
 const isOnPlateau = (loss: number, { plateau }: StopRule): boolean =>
   plateau !== undefined &&
-  !hasClearGain([{ before: plateau.loss, after: loss, rows: plateau.rows }], plateau.isLogLoss);
+  !hasClearGain({ before: plateau.loss, after: loss, rows: plateau.rows }, plateau.isLogLoss);
 
 /** True if `now` replaces `best`. After the usual patience, a lower loss counts only if it leaves the plateau: else it is luck. */
 export const improves = (best: ValidatedStep, now: ValidatedStep, rule: StopRule): boolean =>

@@ -45,8 +45,23 @@ export type WarmBatch = Pick<TrainRequest<Samples>, 'data' | 'newColumns' | 'isI
   readonly fitted: ReadonlySet<number>;
 };
 
-/** The saved model, moved by `share` of the way to the model of the batch. */
-export type Blend = (fitted: TrainedModel, share: number) => TrainedModel;
+export type UpdateStart = {
+  /** `from` is the model as it was saved, and `data` the whole batch. */
+  readonly request: TrainRequest<Samples>;
+  /** The saved model, extended to the batch. */
+  readonly from: TrainedModel;
+  readonly newColumns?: Uint8Array;
+  readonly savedClassCount: number;
+  /** The factor of each class's losses. */
+  readonly classWeights: ArrayLike<number>;
+};
+
+/** `data`: the batch, or a fold's part of it. `fitted`: its model. `share`: what the batch counts for among all rows, below 1. */
+export type PartialUpdate = UpdateStart & {
+  readonly data: Samples;
+  readonly fitted: TrainedModel;
+  readonly share: number;
+};
 
 /** For a model whose training fits the batch alone: see limit-update.ts. All hosts call its functions. */
 export type Refit<Facts extends AnyFacts = AnyFacts> = {
@@ -61,14 +76,10 @@ export type Refit<Facts extends AnyFacts = AnyFacts> = {
   readonly readLoss?: (metrics: Metrics) => number;
   /** The loss is a negative log-likelihood, and not in proportion to a variance. Default: true for classes. */
   readonly isLogLoss?: boolean;
-  /** Without it, an update is kept either whole or not at all. `from`: the extended model. */
-  readonly createBlend?: (
-    session: Session,
-    batch: Pick<WarmBatch, 'data' | 'newColumns'> & {
-      readonly from: TrainedModel;
-      readonly savedClassCount: number;
-    },
-  ) => Promise<Blend> | Blend;
+  /** Returns a model between the saved and the fitted one. Without it, an update is kept either whole or not at all. */
+  blend?(this: void, session: Session, update: PartialUpdate): Promise<TrainedModel> | TrainedModel;
+  /** At the batch's own share, `blend` approximates a training on all rows, which needs no validation. */
+  readonly weighsEarlierRows?: true;
 };
 
 export type Axes<Facts extends AnyFacts = AnyFacts> = {

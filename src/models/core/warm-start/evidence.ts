@@ -27,15 +27,36 @@ export function addSeenWeight({ data, from }: Update): Pick<SharedFacts, 'seenWe
 }
 
 /**
- * Tests the log-likelihood ratio. Unless the loss is a log loss, it is that of normal errors, whose variance is in proportion
- * to the loss. One outlier can inflate that, so the best of several folds counts only as the mean of the others.
+ * The log-likelihood ratio. Unless the loss is a log loss, it is that of normal errors, whose variance is in proportion
+ * to the loss. Outliers inflate it, so no fold counts for more than the median one.
  */
-export function hasClearGain(folds: readonly Validation[], isLogLoss: boolean): boolean {
+function measureEvidence(folds: readonly Validation[], isLogLoss: boolean): number {
   const ratios = folds.map(
     ({ before, after, rows }) => rows * (isLogLoss ? before - after : Math.log(before / after) / 2),
   );
-  const counted = ratios.length > 1 ? ratios.sort((a, b) => a - b).slice(0, -1) : ratios;
-  return (folds.length * sumBy(counted)) / counted.length > minEvidence;
+  // Two losses of 0 have no ratio.
+  const sorted = ratios.map((ratio) => ratio || 0).sort((a, b) => a - b);
+  return sumBy(sorted, (ratio) => Math.min(ratio, sorted[(sorted.length - 1) >> 1]!));
+}
+
+export const hasClearGain = (fold: Validation, isLogLoss: boolean): boolean =>
+  measureEvidence([fold], isLogLoss) > minEvidence;
+
+/**
+ * True if the validation rows justify forgetting earlier ones. The prior odds of a change are the batch's share of all rows.
+ * So false alarms grow with the logarithm of the rows, and not with the number of updates.
+ */
+export const showsChange = (update: Update, folds: readonly Validation[], isLogLoss: boolean) =>
+  measureEvidence(folds, isLogLoss) + Math.log(computeBatchShare(update) || 1) > minEvidence;
+
+/** True if the batch lacks a class that chance would have included, or lacks one and has a new one. `rows`: by class. */
+export function omitsClass({ data, from }: Update, rows: readonly number[]): boolean {
+  const { classes = [], seen } = from!.facts;
+  const countExpected = (k: number) =>
+    data.rows * (seen?.classes?.[k]?.share ?? 1 / classes.length);
+  return rows.some(
+    (count, k) => count === 0 && (rows.length > classes.length || countExpected(k) > minEvidence),
+  );
 }
 
 /** The batch's share of all rows so far; 0 if the saved model has not counted its own. */
@@ -58,7 +79,7 @@ export function chooseUpdateShare(
     option,
   }: { readonly folds: readonly Validation[]; readonly option: 'n-estimators' | 'max-iter' },
 ): number {
-  if (hasClearGain(folds, update.data.classes.length > 0)) return 1;
+  if (showsChange(update, folds, update.data.classes.length > 0)) return 1;
   const share = computeBatchShare(update);
   sayShare(session, share, msg`; --${option} keeps all`);
   return share;

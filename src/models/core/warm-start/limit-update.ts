@@ -3,7 +3,7 @@
 //
 //   the batch may include the earlier rows, or the call changes the model     the fit replaces the saved model
 //   validation rows show a clear gain (evidence.ts)                           the step towards the fit that validates best
-//   otherwise                                                                 the batch's share of it, or none if that validates worse
+//   otherwise                                                                 the batch's share of it
 import { collective } from '../../../base/collective.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { minBy, sumBy } from '../../../base/lists.ts';
@@ -17,7 +17,7 @@ import { openDivision } from '../holdout/division.ts';
 import { muteSession, withFoldModel } from '../holdout/fold-model.ts';
 import { createSplitUnits } from '../holdout/subset.ts';
 import { countTrialFolds, trialShare } from '../holdout/trial-folds.ts';
-import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
+import type { Model, Session, TrainedModel } from '../model.ts';
 import { resolveOptions } from '../options/options.ts';
 import type { ClassPredictions, NumberPredictions } from '../predict/predictions.ts';
 import { classWeightOptions, resolveClassWeights } from '../prepare/class-weights.ts';
@@ -25,22 +25,18 @@ import { readLabels } from '../prepare/read-labels.ts';
 import { balancedWeights } from '../prepare/row-columns.ts';
 import { countWeights, weightOf } from '../prepare/sample-weights.ts';
 import { hasEndedEarly } from '../train/run.ts';
-import type { Axes, Blend } from './axes.ts';
-import { addSeenWeight, computeBatchShare, hasClearGain, sayShare } from './evidence.ts';
+import type { Axes, PartialUpdate, UpdateStart } from './axes.ts';
+import { addSeenWeight, computeBatchShare, omitsClass, sayShare, showsChange } from './evidence.ts';
+import { keepAbsentClasses, measureColumnUnits } from './keep-absent.ts';
 import { findChangedOption } from './saved-options.ts';
 
-type Update = {
+type Batch = Omit<UpdateStart, 'classWeights'> & {
   readonly model: Model<Samples>;
-  /** `from` is the model as it was saved. */
-  readonly request: TrainRequest<Samples>;
-  /** The saved model, extended to the batch. */
-  readonly from: TrainedModel;
-  readonly newColumns?: Uint8Array;
   /** The batch's rows by class. */
   readonly rows: readonly number[];
-  readonly savedClassCount: number;
   readonly axes: Axes;
 };
+type Update = Batch & UpdateStart;
 
 /** The shares of the update that are tried, besides the batch's own. */
 const steps = [1, 0.5, 0.25];
@@ -66,21 +62,30 @@ function mayIncludeEarlierRows({ from, data }: Update['request'], fitted: Traine
   const [earlier, weight] = [readEarlierWeight(from!), Math.fround(weightOf(data))];
   const areSame = haveSameMeans(facts, fitted.facts);
   if (earlier === undefined) return areSame === true;
-  // The statistics of an updated model are not those of all its rows.
-  const isComparable = weight === earlier && settings?.options['updateShare'] === undefined;
+  // The statistics of a limited update are not always those of all its rows.
+  const isComparable = weight === earlier && (settings?.options['updateShare']?.value ?? 1) === 1;
   return isComparable ? areSame !== false : weight >= earlier;
+}
+
+/** A small batch has chance shares of the classes, so those of the earlier rows count too. */
+function listClassFactors({ request, rows, from: { facts } }: Batch): ArrayLike<number> {
+  const { options, data } = request;
+  const given = resolveClassWeights(resolveOptions(classWeightOptions, options), data);
+  if (given !== 'balanced') return given;
+  const { seen, seenWeight = 0 } = facts;
+  return balancedWeights(
+    rows.map((count, k) => count + seenWeight * (seen?.classes?.[k]?.share ?? 0)),
+  );
 }
 
 /** The mean loss of the predictions for the rows of all hosts, with the weights of the training. */
 async function measureLabelLoss(
   session: Session,
-  { model, request: { options }, rows: classRows }: Update,
+  { model, request: { options }, classWeights }: Update,
   { trained, rows }: { readonly trained: TrainedModel; readonly rows: Samples },
 ): Promise<number> {
   const { host, world } = session;
   const alone = { ...session, world: singleHostWorld(host.threads) };
-  const given = resolveClassWeights(resolveOptions(classWeightOptions, options), rows);
-  const factors = given === 'balanced' ? balancedWeights(classRows) : given;
   const isMedian = model.predictsMedian?.(options) === true;
   const local = { loss: 0, weight: 0 };
   for (const [, part] of rows.spill ? iterateParts(host, rows) : [[0, rows] as const]) {
@@ -93,7 +98,8 @@ async function measureLabelLoss(
       isMedian,
     );
     for (let i = 0; i < labels.length; i++) {
-      const weight = (weights?.[i] ?? 1) * (rows.classes.length > 0 ? factors[labels[i]!]! : 1);
+      const weight =
+        (weights?.[i] ?? 1) * (rows.classes.length > 0 ? classWeights[labels[i]!]! : 1);
       local.loss += weight * of(i);
       local.weight += weight;
     }
@@ -113,13 +119,36 @@ async function measureLoss(
   return measure?.(session, trained, rows) ?? measureLabelLoss(session, update, { trained, rows });
 }
 
+/** The saved model, for a model that cannot keep a part of an update. */
+function keepSaved(_: Session, { from, data, fitted }: PartialUpdate): TrainedModel {
+  const { seen } = fitted.facts;
+  const hasGrown = seen !== undefined && from.facts.seen?.means.length !== data.columns;
+  const facts = { ...from.facts, ...(hasGrown && { seen }) };
+  return { model: from.model, facts, tensors: from.tensors };
+}
+
+async function keepShare(
+  session: Session,
+  update: Update,
+  part: Pick<PartialUpdate, 'data' | 'fitted' | 'share'>,
+): Promise<TrainedModel> {
+  const { axes, from, request, rows } = update;
+  const trained = await (axes.refit!.blend ?? keepSaved)(session, { ...update, ...part });
+  // A class that is absent by chance must get rarer, or a series of small batches would inflate the rare ones.
+  if (omitsClass(request, rows)) {
+    const units = await measureColumnUnits(session, part.data, axes);
+    keepAbsentClasses(session.host.arena, { from, tensors: trained.tensors }, { ...update, units });
+  }
+  return trained;
+}
+
 /** The validation loss at each share of the update. */
 type FoldLosses = { readonly rows: number; readonly losses: ReadonlyMap<number, number> };
 
 async function validate(
   outer: Session,
   update: Update,
-  { blend, shares }: { readonly blend: Blend; readonly shares: readonly number[] },
+  shares: readonly number[],
 ): Promise<readonly FoldLosses[]> {
   const session = muteSession(outer);
   const { model, request } = update;
@@ -133,17 +162,19 @@ async function validate(
   const splits = await split((rows) =>
     createFeasibleSplits(rows, { ...size, randomState: request.randomState }),
   );
-  const score = async (fitted: TrainedModel, rows: Samples): Promise<FoldLosses> => {
+  const score = (train: Int32Array) => async (fitted: TrainedModel, rows: Samples) => {
+    const data = await take(train);
     const losses = new Map<number, number>();
     for (const share of shares) {
-      const trained = share === 1 ? fitted : blend(fitted, share);
+      const trained =
+        share === 1 ? fitted : await keepShare(session, update, { data, fitted, share });
       losses.set(share, await measureLoss(session, update, { trained, rows }));
     }
     return { rows: rows.rows, losses };
   };
   const folds: FoldLosses[] = [];
   for (const fold of splits.slice(0, count))
-    folds.push(await withFoldModel(session, trial, { ...fold, take }, score));
+    folds.push(await withFoldModel(session, trial, { ...fold, take }, score(fold.train)));
   return folds;
 }
 
@@ -154,42 +185,34 @@ function ignoreRefusal(thrown: unknown): readonly FoldLosses[] {
   throw thrown;
 }
 
-async function chooseShare(session: Session, update: Update, blend: Blend): Promise<number> {
+async function chooseShare(session: Session, update: Update): Promise<number> {
   const { request, axes } = update;
-  const { createBlend, isLogLoss = request.data.classes.length > 0 } = axes.refit!;
-  const own = createBlend ? computeBatchShare(request) : 0;
-  const larger = createBlend ? steps.filter((step) => step > own) : [1];
-  const shares = [...new Set([...larger, own, 0])];
+  const { blend, weighsEarlierRows, isLogLoss = request.data.classes.length > 0 } = axes.refit!;
+  const own = blend ? computeBatchShare(request) : 0;
+  const larger = blend ? steps.filter((step) => step > own) : [1];
+  const least = weighsEarlierRows ? own : 0;
+  const shares = [...new Set([...larger, own, least])];
   if (await hasEndedEarly(session)) return own;
-  const folds = await validate(session, update, { blend, shares }).catch(ignoreRefusal);
+  const folds = await validate(session, update, shares).catch(ignoreRefusal);
   const sumLosses = (share: number) =>
     sumBy(folds, ({ rows, losses }) => rows * losses.get(share)!);
   const best = shares.find((share) => sumLosses(share) === minBy(shares.map(sumLosses), Number));
   const validations = folds.map(({ rows, losses }) => {
-    return { rows, before: losses.get(0)!, after: losses.get(best ?? 0)! };
+    return { rows, before: losses.get(least)!, after: losses.get(best ?? least)! };
   });
-  if (hasClearGain(validations, isLogLoss)) return best!;
-  const share = sumLosses(own) <= sumLosses(0) ? own : 0;
+  if (showsChange(request, validations, isLogLoss)) return best!;
+  const share = sumLosses(own) <= sumLosses(least) ? own : least;
   sayShare(session, share);
   return share;
 }
 
-/** The saved model, for a model that cannot keep a part of an update. */
-const keepSaved =
-  ({ from, request: { data } }: Update): Blend =>
-  ({ facts: { seen } }) => {
-    const hasGrown = seen !== undefined && from.facts.seen?.means.length !== data.columns;
-    const facts = { ...from.facts, ...(hasGrown && { seen }) };
-    return { model: from.model, facts, tensors: from.tensors };
-  };
-
 /** Returns the model to save, and the share of the update that it has, unless `fitted` needs no limit. All hosts must call this. */
 export async function limitUpdate(
   session: Session,
-  update: Update,
+  batch: Batch,
   fitted: TrainedModel,
 ): Promise<{ readonly trained: TrainedModel; readonly updateShare?: number }> {
-  const { model, request, axes } = update;
+  const { model, request, axes } = batch;
   const { data, from, options } = request;
   if (axes.refit === undefined)
     return { trained: { ...fitted, facts: { ...addSeenWeight(request), ...fitted.facts } } };
@@ -203,10 +226,10 @@ export async function limitUpdate(
       session.warn(msg`${rule}, so the model is fitted to this batch alone; train on all rows`);
     return { trained: whole };
   }
-  const blend = (await axes.refit.createBlend?.(session, { ...update, data })) ?? keepSaved(update);
-  const updateShare = await chooseShare(session, update, blend);
+  const update = { ...batch, classWeights: data.classes.length > 0 ? listClassFactors(batch) : [] };
+  const updateShare = await chooseShare(session, update);
   if (updateShare === 1) return { trained: whole, updateShare };
-  const blended = blend(fitted, updateShare);
+  const blended = await keepShare(session, update, { data, fitted, share: updateShare });
   const { seenWeight: _, ...facts } = blended.facts;
   // A larger step than the batch's share has forgotten some of the earlier rows.
   const all = Math.min(earlier + weight, weight / updateShare);

@@ -43,6 +43,8 @@ export type SvmFacts = ClassifierFacts & {
   readonly together: boolean;
   /** The tensor `calibration` maps the scores to log odds. */
   readonly calibrated: boolean;
+  /** Set if `--multi-class coupled` has left the one-vs-rest scores as they are, because they made few errors. */
+  readonly isUncoupled?: true;
 };
 
 /** The further facts of an SVM with an RBF kernel. `landmarks`: their number. */

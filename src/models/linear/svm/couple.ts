@@ -5,6 +5,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { fitScoreMap } from './calibrate.ts';
+import type { SvmFacts } from '../shared/facts.ts';
 import type { WeightAddresses } from '../shared/predict.ts';
 import { computeMachineScores, scoreStride } from './scores.ts';
 
@@ -21,8 +22,14 @@ const canHaveMap = ({ classes }: Pick<Samples, 'classes'>) =>
   classes.length > 2 && classes.length <= maxClasses;
 
 /** True if a map is worth fitting, given the machines' training error rate. */
-export const shouldCouple = (data: Samples, errorRate: number): boolean =>
-  canHaveMap(data) && errorRate > minErrorRate;
+export const shouldCouple = (errorRate: number): boolean => errorRate > minErrorRate;
+
+/** True if the scores of a linear machine with these facts are those of a softmax. */
+export const isCoupled = (
+  facts: Pick<Samples, 'classes'> & Pick<SvmFacts, 'intercept' | 'isUncoupled'>,
+  multiClass: unknown = 'coupled',
+): boolean =>
+  multiClass === 'coupled' && facts.intercept && canHaveMap(facts) && !facts.isUncoupled;
 
 /** Extra memory for fitting the map: the scores, and the per-row state of softmax regression. */
 export const estimateCouplingBytes = (data: Pick<Samples, 'rows' | 'classes'>): number =>

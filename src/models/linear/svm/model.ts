@@ -22,7 +22,7 @@ import { applyClassWeights } from '../shared/class-weights.ts';
 import { addStandardization } from '../shared/standardize.ts';
 import { checkSvmState } from '../stored.ts';
 import { calibrate } from './calibrate.ts';
-import { coupleMachines, estimateCouplingBytes, shouldCouple } from './couple.ts';
+import { coupleMachines, estimateCouplingBytes, isCoupled, shouldCouple } from './couple.ts';
 import { explainUncalibrated } from './calibrated.ts';
 import { svmOptions } from './options.ts';
 import { kernelTolerance, trainKernel, type SvmRequest } from './kernel/machine.ts';
@@ -124,9 +124,10 @@ async function train(session: Session, request: SvmRequest): Promise<FitResult<S
     width === 1 || isCrammerSinger ? wrong : undefined,
   );
   const tensors = { ...solved, calibration };
-  const mayCouple = multiClass === 'coupled' && options.kernel === 'linear' && fitIntercept;
-  if (!mayCouple || !shouldCouple(data, 1 - accuracy)) {
-    return { ...found, facts, tensors, metrics: { trainAccuracy: accuracy } };
+  const mayCouple = options.kernel === 'linear' && isCoupled({ ...data, ...facts }, multiClass);
+  if (!mayCouple || !shouldCouple(1 - accuracy)) {
+    const all = { ...facts, ...(mayCouple && { isUncoupled: true as const }) };
+    return { ...found, facts: all, tensors, metrics: { trainAccuracy: accuracy } };
   }
   const coupled = await coupleMachines(session, request, tensors, weighted.weights);
   const metrics = { trainAccuracy: await measureAccuracy(coupled) };
@@ -212,7 +213,7 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
       const saved = together === true ? 'crammer-singer' : 'coupled';
       checkShape({ facts: { 'multi-class': saved } }, 'multi-class', multiClass);
     }
-    return linearAxes(from, options);
+    return linearAxes(from);
   },
   columnJudge: 'self',
   scalePenalty: createPenaltyScaler('C', (data, { kernel }) =>

@@ -6,6 +6,7 @@ import {
   integer,
   number,
   withWords,
+  type OptionValues,
 } from '../../core/options/options.ts';
 import { intervalOption } from '../../core/options/regression-loss.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
@@ -104,3 +105,10 @@ export const svrOptions = {
   ...weightsOption,
   ...intervalOption,
 };
+
+/** By default errors are squared, which predicts the mean. With a given ε, errors up to ε cost nothing. */
+export const isSquared = ({
+  loss,
+  epsilon,
+}: Partial<Pick<OptionValues<typeof svrOptions>, 'loss' | 'epsilon'>>): boolean =>
+  loss === undefined ? epsilon === undefined : loss === 'squared_epsilon_insensitive';

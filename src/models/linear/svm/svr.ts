@@ -23,7 +23,7 @@ import {
   storeInterceptAsMetadata,
 } from '../shared/regression.ts';
 import { addStandardization } from '../shared/standardize.ts';
-import { svrOptions } from './options.ts';
+import { isSquared, svrOptions } from './options.ts';
 import { defaultMaxIter, defaultTol, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
 import { estimateDeviation } from '../../core/prepare/label-deviation.ts';
@@ -45,10 +45,6 @@ import type { RegressionFacts, UnsavedRegressionFacts } from '../shared/facts.ts
 type Values = OptionValues<typeof svrOptions>;
 type Chosen = Pick<Values, 'C' | 'loss'>;
 type Request = TrainRequest<Samples, Values & { readonly lambda: number }>;
-
-/** By default errors are squared, which predicts the mean. With a given ε, errors up to ε cost nothing. */
-const isSquared = ({ loss, epsilon }: Partial<Pick<Values, 'loss' | 'epsilon'>>): boolean =>
-  loss === undefined ? epsilon === undefined : loss === 'squared_epsilon_insensitive';
 
 const describeLoss = (options: Values): Loss => ({
   kind: isSquared(options) ? 'squared-epsilon-insensitive' : 'epsilon-insensitive',

@@ -21,7 +21,7 @@ import {
 } from './state.ts';
 
 /** The squared loss is Huber's with δ = ∞. */
-const lossCodes: Readonly<Record<LossKind, number>> = {
+export const lossCodes: Readonly<Record<LossKind, number>> = {
   logistic: codes.LOGISTIC,
   'squared-hinge': codes.SQUARED_HINGE,
   hinge: codes.HINGE,
@@ -61,9 +61,12 @@ export const locateOffsets = ({ offsets, offsetWidth = 1, first }: Samples, row:
   offsets === undefined ? 0 : offsets + (row - first) * offsetWidth * 8;
 
 /** The kernel for several classes takes no offsets, so it gets a copy of the scores that has them. A single one is the last class's. */
-function addClassOffsets(ctx: Worker, { row, count }: Chunk<unknown>, Z: number): number {
-  const [{ arena, data }, { width, classes }, { shifted }] = [ctx, ctx.shape, getMemory(ctx)];
-  if (shifted === 0) return Z;
+export function addClassOffsets(
+  { arena, data }: Pick<Worker, 'arena' | 'data'>,
+  { row, count }: Chunk<unknown>,
+  { width, classes, Z, shifted }: Readonly<Record<'width' | 'classes' | 'Z' | 'shifted', number>>,
+): number {
+  if (data.offsets === undefined || classes === 1) return Z;
   const [{ f64 }, { offsetWidth = 1 }] = [arena, data];
   const [from, to] = [locateOffsets(data, row) / 8, shifted / 8 + classes - offsetWidth];
   arena.copy(shifted, Z, count * width * 8);
@@ -80,8 +83,8 @@ function evaluateScores(
   { code: loss, parameter, sigma, slack, isSmoothed: smooths }: LossArguments,
   { Z: scores, H, multipliers }: Readonly<Record<'Z' | 'H' | 'multipliers', number>>,
 ): void {
-  const Z = addClassOffsets(ctx, chunk, scores);
-  const [{ classes }, { U, sums, work }] = [ctx.shape, getMemory(ctx)];
+  const [{ width, classes }, { U, sums, work, shifted }] = [ctx.shape, getMemory(ctx)];
+  const Z = addClassOffsets(ctx, chunk, { width, classes, Z: scores, shifted });
   const [offsets, duals] = [locateOffsets(ctx.data, chunk.row), smooths ? multipliers : 0];
   const operands = { loss, classes, parameter, sigma, slack, offsets, duals, Z, U, H, sums, work };
   callKernel(ctx, classes > 1 ? 'loss_evaluate_classes' : 'loss_evaluate', operands, chunk);
