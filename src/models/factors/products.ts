@@ -120,6 +120,8 @@ export type Workspace = {
    */
   readonly origin: number;
   readonly sums: number;
+  /** True if `sums` has f32, which dense rows update in place. That saves a pass over the sums for every chunk. */
+  readonly hasFloatSums?: boolean;
 };
 
 type BlockContext = Pick<Context<unknown>, 'kernels' | 'poll' | 'arena'>;
@@ -127,7 +129,7 @@ type BlockContext = Pick<Context<unknown>, 'kernels' | 'poll' | 'arena'>;
 function forEachDenseBlock(
   ctx: BlockContext,
   { storage, count: rowCount, directory: rowIndex, d, scale }: Chunk,
-  { width, rank = width, work, origin, sums }: Workspace,
+  { width, rank = width, work, origin, sums, hasFloatSums = false }: Workspace,
   visit: (block: RowBlock) => void,
 ): void {
   const { kernels } = ctx;
@@ -135,15 +137,15 @@ function forEachDenseBlock(
   const data = { storage: 'f32', columns: d } as const;
   const [layout, isPacked] = [computeLayout(data, width), usesPanels(data, width)];
   const [z, copy, panels] = [work + layout.z, work + layout.x, work + layout.panels];
-  const [gemm, sum] = [work + layout.gemm, work + layout.sums];
+  const [gemm, sum] = [work + layout.gemm, hasFloatSums ? sums : work + layout.sums];
   const isPlain = origin === 0 && scale === 1 && storage === storageCode.f32;
   const kernel = isPacked ? 'gemm' : 'f32_gemm_strided';
   const n = isPacked ? width : paddedLength(rank);
-  if (n < width) ctx.arena.wipe(sum, d * zBytes);
+  if (n < width && !hasFloatSums) ctx.arena.wipe(sum, d * zBytes);
   const common = { n, aBytes: xBytes, bBytes: zBytes, cBytes: zBytes, work: gemm };
   const product = { add: 0, transposed: 0, across: xBytes, along: 4, ...common };
   const transposedProduct = { transposed: 1, across: 4, along: xBytes, ...common };
-  let collected = 0;
+  let hasSums = hasFloatSums;
   for (let first = 0; first < rowCount; first += layout.rows) {
     const count = Math.min(layout.rows, rowCount - first);
     const entries = rowIndex + first * 16;
@@ -164,13 +166,13 @@ function forEachDenseBlock(
       },
       addTransposedProduct(from = z, rows = x) {
         if (isPacked) kernels.gemm_pack(0, count, width, zBytes, from, panels);
-        const operands = { add: collected > 0, m: d, k: count, A: rows, panels, B: from, C: sum };
+        const operands = { add: hasSums, m: d, k: count, A: rows, panels, B: from, C: sum };
         callKernel(ctx, kernel, operands, transposedProduct);
-        collected += count;
+        hasSums = true;
       },
     });
   }
-  if (collected > 0) kernels.f64_add_floats(d * width, sum, sums);
+  if (hasSums && !hasFloatSums) kernels.f64_add_floats(d * width, sum, sums);
 }
 
 export function forEachRowBlock(

@@ -1,23 +1,34 @@
 // Products of a block of vectors with Yᵀ Y, Y and Yᵀ, where row i of Y is √(w_i / (n − 1)) s (x_i − m). Sparse rows and
 // bytes keep their zeros: m is subtracted from the products instead. Every result goes to the buffer `block`.
-import type { TaskSteps } from '../../../core/solver/solver.ts';
+import { defineState, type TaskSteps } from '../../../core/solver/solver.ts';
 import { factorExtents, forEachRowBlock, packFactor, type RowBlock } from '../../products.ts';
 import { createTallOps, viewTall } from '../../tall.ts';
 import { solver, type Driver } from './solver.ts';
-import { callKernel } from '../../../core/solver/buffers.ts';
+import { allocateArray, callKernel, f64 } from '../../../core/solver/buffers.ts';
 
 type Worker = typeof solver.Worker;
 /** `row`: the number of a block's first row; `weights`: the address of its weight, or 0. */
 type Position = Readonly<Record<'row' | 'weights', number>>;
 
+type Rows = typeof solver.Partition & { readonly term: Float64Array | Float32Array };
+
+const getTotals = defineState((ctx: Worker) => allocateArray(ctx, f64(ctx.shape.blockSize)));
+
 function scanBlocks(
   ctx: Worker,
-  { scan, term }: typeof solver.Partition & { readonly term: Float64Array },
+  { scan, term }: Rows,
   visit: (block: RowBlock, position: Position) => void,
 ): void {
   const { origin, gaps } = ctx.options;
   const { d, blockSize: width } = ctx.shape;
-  const workspace = { width, work: ctx.work.byteOffset, origin, sums: term.byteOffset };
+  const hasFloatSums = term.BYTES_PER_ELEMENT === 4;
+  const workspace = {
+    width,
+    work: ctx.work.byteOffset,
+    origin,
+    sums: term.byteOffset,
+    hasFloatSums,
+  };
   scan((chunk) =>
     forEachRowBlock(ctx, chunk, workspace, (block) => {
       const { first, count, x } = block;
@@ -61,22 +72,35 @@ const sumCovarianceProduct = solver.task(
   },
 );
 
-/** Sums Xᵀ z and then z, for z = √w rowBlock − shift. */
-const sumTransposedProduct = solver.task(
+/** Adds Xᵀ z to the term, for z = √w rowBlock − shift. Returns the sum of the z. */
+function addTransposedProduct(
+  ctx: Worker & { readonly buffers: Pick<Driver['buffers'], 'rowBlock' | 'shift'> },
+  rows: Rows,
+) {
+  const { rowBlock, shift } = ctx.buffers;
+  const { blockSize } = ctx.shape;
+  const totals = getTotals(ctx).fill(0);
+  scanBlocks(ctx, rows, (block, { row, weights }) => {
+    const { count, z } = block;
+    ctx.arena.copy(z, rowBlock.byteOffset + row * blockSize * 4, count * blockSize * 4);
+    applyRootWeights(ctx, block, weights);
+    ctx.kernels.rows_shift(count, blockSize, shift.byteOffset, 0, z, totals.byteOffset);
+    block.addTransposedProduct();
+  });
+  return { totals: Array.from(totals) };
+}
+
+const sumSparseTransposed = solver.task(
   'transposed',
   { reads: ['rowBlock', 'shift'], sums: 'sums', sparse: true },
-  (ctx, rows) => {
-    const { rowBlock, shift } = ctx.buffers;
-    const { blockSize } = ctx.shape;
-    const totals = rows.term.subarray(-blockSize).byteOffset;
-    scanBlocks(ctx, rows, (block, { row, weights }) => {
-      const { count, z } = block;
-      ctx.arena.copy(z, rowBlock.byteOffset + row * blockSize * 4, count * blockSize * 4);
-      applyRootWeights(ctx, block, weights);
-      ctx.kernels.rows_shift(count, blockSize, shift.byteOffset, 0, z, totals);
-      block.addTransposedProduct();
-    });
-  },
+  addTransposedProduct,
+);
+
+/** A partition of wide data has few rows, so f32 is accurate enough, and clearing and adding f64 would rival the product. */
+const sumDenseTransposed = solver.task(
+  'dense-transposed',
+  { reads: ['rowBlock', 'shift'], sums: 'floatSums' },
+  addTransposedProduct,
 );
 
 /** rowBlock ← √w (X V − shift), on the driver's host. */
@@ -180,8 +204,12 @@ function writeRowBlock({
 /** block ← Yᵀ block */
 export function* multiplyTransposed(ctx: Driver): TaskSteps<void> {
   writeRowBlock(ctx);
-  ctx.buffers.shift.fill(0);
-  yield* sumTransposedProduct(ctx);
+  const { shift, sums, floatSums } = ctx.buffers;
+  const isDense = ctx.data.storage !== 'csr';
+  shift.fill(0);
+  const { totals } = yield* (isDense ? sumDenseTransposed : sumSparseTransposed)(ctx);
+  if (isDense) ctx.kernels.f32_widen(floatSums.length, floatSums.byteOffset, sums.byteOffset);
+  sums.set(totals, sums.length - totals.length);
   readSums(ctx);
 }
 

@@ -76,6 +76,7 @@ export const solver = new Solver({
       ...factorBuffers(data, blockSize),
       shift: f32(blockSize),
       sums: f64((d + 1) * blockSize),
+      floatSums: f32(hasRowSide && data.storage !== 'csr' ? d * blockSize : 0),
       scales: f64(d),
       means: f64(d),
       ones: f64(hasRowSide ? n : 0),
