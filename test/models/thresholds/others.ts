@@ -18,6 +18,7 @@ import {
   refinedColumnsPerDirection,
 } from '../../../src/models/factors/pca/covariance.ts';
 import { copyShare } from '../../../src/models/factors/pca/lanczos/ritz.ts';
+import { minSampledRows } from '../../../src/models/factors/pca/lanczos/sample.ts';
 import { maxFloatConditioning } from '../../../src/models/mixture/program.ts';
 import { maxTreeColumns } from '../../../src/models/neighbours/scan.ts';
 import {
@@ -119,6 +120,17 @@ export const otherThresholds: readonly Threshold[] = [
         `pca --label y --n-components ${components}`,
         'explained',
         drawDense({ rows: minRows, columns: 400, classes: 4 }),
+      ),
+    isLong: true,
+  },
+  {
+    name: 'pca, rows: Lanczos without or with a sample',
+    limit: minSampledRows,
+    measure: (rows) =>
+      measureLoss(
+        'pca --n-components 3 --tol 0 --max-iter 4',
+        'explained',
+        drawDense({ rows, columns: 24, classes: 4 }),
       ),
     isLong: true,
   },

@@ -151,7 +151,8 @@ export function directionBytes(
   estimate: SizeEstimate,
   { nComponents, partitions }: Readonly<Record<'nComponents' | 'partitions', number>>,
 ): number {
-  const lanczos = lanczosBytes(estimate, { nComponents, partitions });
+  // Any address of the variances gives the same buffers.
+  const lanczos = lanczosBytes(estimate, { nComponents, variances: 0, partitions });
   if (!suitsCovariance(estimate.data, { nComponents, tol: 1 })) return lanczos;
   const options = { nComponents };
   return lanczos + estimateBufferBytes(covarianceProgram, estimate, { options, partitions });

@@ -90,6 +90,7 @@ async function prepareColumns(session: Session, { data, from, options }: Request
     data.storage === 'f32' && means.some((mean, j) => Math.abs(mean) > 4 * deviations[j]!);
   const addresses = {
     magnitudes,
+    variances: allocateDoubles(arena, columnVariances),
     scales: allocateFloats(arena, scales),
     means: allocateFloats(arena, means),
     origin: hasOffsets ? allocateFloats(arena, means) : 0,

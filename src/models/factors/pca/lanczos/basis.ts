@@ -148,6 +148,17 @@ export function appendProducts(basis: Basis, count: number): void {
   fillBand(basis);
 }
 
+/**
+ * Makes the coordinates of later products along the first `count` vectors agree with those vectors' own products. The
+ * later products may then come from an estimate of C: it acts only outside the span of the first vectors.
+ */
+export function adoptFirstProducts({ state, coordinates }: Basis, count: number): void {
+  for (let i = 0; i < count; i++) {
+    const exact = coordinates(i);
+    for (let j = count; j < state.m; j++) coordinates(j)[i] = exact[j]!;
+  }
+}
+
 /** The residual C v − θ v of Ritz vector t, as coordinates in the pending vectors. */
 export function computeResidual(basis: Basis, { vectors }: Eigen, t: number): Float64Array {
   const { m, size, capacity } = basis.state;

@@ -3,6 +3,7 @@
 import { defineState, type TaskSteps } from '../../../core/solver/solver.ts';
 import { factorExtents, forEachRowBlock, packFactor, type RowBlock } from '../../products.ts';
 import { createTallOps, viewTall } from '../../tall.ts';
+import { findSampleFactor, selectSample } from './sample.ts';
 import { solver, type Driver } from './solver.ts';
 import { allocateArray, callKernel, f64 } from '../../../core/solver/buffers.ts';
 
@@ -49,7 +50,7 @@ function applyRootWeights(
   }
 }
 
-/** Sums Xᵀ z and then z, for z = w (X V − shift). */
+/** Sums Xᵀ z and then z, for z = w (X V − shift), over all rows or over the sample. */
 const sumCovarianceProduct = solver.task(
   'apply',
   {
@@ -58,7 +59,8 @@ const sumCovarianceProduct = solver.task(
     sums: 'sums',
     sparse: true,
   },
-  (ctx, rows) => {
+  (ctx, partition, isSample: boolean) => {
+    const rows = isSample ? selectSample(partition) : partition;
     const { kernels, buffers, shape } = ctx;
     const [shift, totals] = [
       buffers.shift.byteOffset,
@@ -179,11 +181,13 @@ function readSums(ctx: Driver): void {
   tall.multiply(means, 1, (_, t) => -sums[d * blockSize + t]!, block, blockSize, true);
 }
 
-/** block ← Yᵀ Y block */
-export function* multiplyCovariance(ctx: Driver): TaskSteps<void> {
+/** block ← Yᵀ Y block, or the sample's estimate of it */
+export function* multiplyCovariance(ctx: Driver, isSample: boolean): TaskSteps<void> {
+  const { block } = ctx.buffers;
   writeFactor(ctx);
-  yield* sumCovarianceProduct(ctx);
+  yield* sumCovarianceProduct(ctx, isSample);
   readSums(ctx);
+  if (isSample) ctx.kernels.f64_scale(block.length, findSampleFactor(ctx), block.byteOffset);
 }
 
 function writeRowBlock({

@@ -6,6 +6,10 @@
 // A pass multiplies about as many vectors as were requested, and ends with a Rayleigh-Ritz step. A random start has a
 // band of one narrow block. Wide data iterates on Y Yᵀ, whose eigenvectors u are shorter, and ends with v = Yᵀ u.
 //
+// Tall, dense data starts from the leading vectors of a sample (sample.ts). After each pass, the sample's products
+// extend the basis beyond the exact ones, and the next pass starts from the result. Only passes over all rows decide
+// the values and the gap.
+//
 // Products are f32, and those of a random vector are off by a share of the largest eigenvalue. That hides much smaller
 // ones, as when columns have other units. The search then refines: it starts again from its Ritz vectors, which hardly
 // touch the large directions.
@@ -15,6 +19,7 @@ import { estimateBufferBytes, type SizeEstimate } from '../../../core/train/size
 import type { TaskSteps, TaskCall } from '../../../core/solver/solver.ts';
 import type { Eigen } from '../../tall.ts';
 import {
+  adoptFirstProducts,
   appendBlock,
   appendProducts,
   describeEmptyBasis,
@@ -33,10 +38,11 @@ import {
   prepareOperator,
 } from './operator.ts';
 import { computeRitzPairs, mayHideCopies, type RitzPairs } from './ritz.ts';
+import { measureUnseenVariance, suitsSample } from './sample.ts';
 import { solver, type Driver, type LanczosOptions, type State } from './solver.ts';
 
-function createState(ctx: Driver): State {
-  const { d, k, blockSize, passSize, hasRowSide } = ctx.shape;
+function createState(ctx: Driver, band: number): State {
+  const { d, k, hasRowSide } = ctx.shape;
   const { initialVectors, initialPasses = 0 } = ctx.options;
   const isWarm = initialVectors > 0;
   const state: State = {
@@ -45,7 +51,7 @@ function createState(ctx: Driver): State {
     seed: ctx.prng.below(2 ** 30),
     side: hasRowSide && !isWarm ? 'rowBasis' : 'columnBasis',
     isRefining: initialPasses > 0,
-    ...describeEmptyBasis(ctx, isWarm ? passSize : blockSize),
+    ...describeEmptyBasis(ctx, band),
   };
   const basis = openBasis(ctx, state);
   for (const { first, count } of listBlocks(ctx, isWarm ? k : 0)) {
@@ -66,7 +72,7 @@ function* expandBasis(basis: Basis): TaskSteps<RitzPairs> {
   for (;;) {
     const count = Math.min(blockSize, state.band, end - state.m);
     loadBlock(basis, state.m, count);
-    yield* state.side === 'rowBasis' ? multiplyGram(ctx) : multiplyCovariance(ctx);
+    yield* state.side === 'rowBasis' ? multiplyGram(ctx) : multiplyCovariance(ctx, false);
     appendProducts(basis, count);
     if (state.m === end) return computeRitzPairs(basis);
     if (hasGram || state.m < Math.max(2 * k, passSize) || state.m ** 3 > countEntries(ctx.data))
@@ -101,11 +107,49 @@ function* extractRitzVectors(
   return basis;
 }
 
+const lacksRoom = ({ ctx, state, length }: Basis) =>
+  Math.min(length, state.size + ctx.shape.passSize) > state.capacity;
+
+/** A pass must divide the gap by this much, or the search goes on without the sample. */
+const minSampleGain = 4;
+/** The sample's products divide the gap by this much at most: its own error would hide any further gain. */
+const maxSampleGain = 30;
+/** The sample is used if it lacks at most this share of the last requested variance. */
+const maxUnseenShare = 0.1;
+
+/** Continues the search with the sample's products, and restarts from the Ritz vectors. Returns their variances. */
+function* followSample(basis: Basis): TaskSteps<readonly number[]> {
+  const { ctx, state, length } = basis;
+  const { blockSize, passSize } = ctx.shape;
+  const [exactCount, target] = [state.m, Math.max(ctx.options.tol / 2, state.gap / maxSampleGain)];
+  let pairs: RitzPairs;
+  do {
+    for (const end = Math.min(length, state.m + passSize); state.m < end;) {
+      const count = Math.min(blockSize, end - state.m);
+      loadBlock(basis, state.m, count);
+      yield* multiplyCovariance(ctx, true);
+      appendProducts(basis, count);
+    }
+    adoptFirstProducts(basis, exactCount);
+    pairs = computeRitzPairs(basis);
+  } while (pairs.gap > target && !pairs.needsRefinement && !lacksRoom(basis));
+  yield* extractRitzVectors(basis, pairs, describeEmptyBasis(ctx, passSize));
+  return pairs.values;
+}
+
+/** The state with the sample's leading directions; undefined if the sample does not represent the rows. */
+function* startFromSample(ctx: Driver): TaskSteps<State | undefined> {
+  const unseen = yield* measureUnseenVariance(ctx);
+  const state = { ...createState(ctx, ctx.shape.passSize), gap: 1, usesSample: true };
+  const values = yield* followSample(openBasis(ctx, state));
+  return unseen <= maxUnseenShare * values[ctx.shape.k - 1]! ? state : undefined;
+}
+
 /** Makes room for the next pass, or starts a refinement. */
 function* restartIfNeeded(basis: Basis, pairs: RitzPairs): TaskSteps<void> {
-  const { ctx, state, length } = basis;
+  const { ctx, state } = basis;
   const { passSize } = ctx.shape;
-  const isFull = Math.min(length, state.size + passSize) > state.capacity;
+  const isFull = lacksRoom(basis);
   if (pairs.needsRefinement || (isFull && state.isRefining)) {
     yield* extractRitzVectors(basis, pairs, describeEmptyBasis(ctx, passSize));
     state.isRefining = true;
@@ -115,14 +159,15 @@ function* restartIfNeeded(basis: Basis, pairs: RitzPairs): TaskSteps<void> {
 /** Results: the buffer `vectors` (f32), and `values` (f64): the gap, the number of passes, and the eigenvalues. */
 export const lanczosProgram = solver.program(['vectors', 'values'], function* (ctx) {
   const { options, buffers } = ctx;
-  const { d, k, passSize } = ctx.shape;
+  const { d, k, blockSize, passSize } = ctx.shape;
   prepareOperator(ctx);
   let needsGram = ctx.shape.hasGram;
   let pairs!: RitzPairs;
   const end = yield* walkPasses<LanczosOptions, TaskCall, unknown, State>(ctx, {
-    // oxlint-disable-next-line require-yield
     *begin() {
-      return createState(ctx);
+      if (options.initialVectors > 0) return createState(ctx, passSize);
+      const sampled = suitsSample(ctx) ? yield* startFromSample(ctx) : undefined;
+      return sampled ?? createState(ctx, blockSize);
     },
     *pass(state) {
       if (needsGram && state.side === 'rowBasis') yield* computeGram(ctx);
@@ -133,12 +178,14 @@ export const lanczosProgram = solver.program(['vectors', 'values'], function* (c
       const needsWiderBand =
         options.magnitudes !== undefined && hasSettled && mayHideCopies(basis, pairs);
       state.pass += 1;
+      if (hasSettled || minSampleGain * pairs.gap > state.gap) delete state.usesSample;
       state.gap = needsWiderBand ? 1 : pairs.gap;
       const explained = pairs.values.slice(0, k).reduce((a, b) => a + b, 0);
       ctx.report({ iteration: state.pass, gap: state.gap, explained });
       if (!(state.gap > options.tol) || state.pass >= options.maxIter || ctx.ending) return true;
       if (needsWiderBand)
         fillBand(openBasis(ctx, Object.assign(state, describeEmptyBasis(ctx, passSize))));
+      else if (state.usesSample) yield* followSample(basis);
       else yield* restartIfNeeded(basis, pairs);
       return false;
     },
@@ -156,6 +203,8 @@ export const lanczosProgram = solver.program(['vectors', 'values'], function* (c
 /** Bytes that a run allocates beside its data. */
 export const lanczosBytes = (
   sizeEstimate: SizeEstimate,
-  { nComponents, partitions }: Readonly<Record<'nComponents' | 'partitions', number>>,
-): number =>
-  estimateBufferBytes(lanczosProgram, sizeEstimate, { options: { nComponents }, partitions });
+  {
+    partitions,
+    ...options
+  }: Pick<LanczosOptions, 'nComponents' | 'variances'> & { readonly partitions: number },
+): number => estimateBufferBytes(lanczosProgram, sizeEstimate, { options, partitions });

@@ -22,6 +22,8 @@ export type LanczosOptions = {
   readonly gaps?: boolean;
   /** Address of d f64, the root mean square of each scaled column. Without it small eigenvalues stay inexact. */
   readonly magnitudes?: number;
+  /** Address of d f64, the variance of each scaled column. Without it blocks stay narrow, and no sample is used (sample.ts). */
+  readonly variances?: number;
 };
 
 /** Extra directions, which make the last requested ones converge sooner. */
@@ -33,6 +35,8 @@ const oversampling = 4;
 const directionsPerWidth = 64;
 /** Dense blocks of many directions have the width of one wide tile, which reads the rows in place. */
 const tileWidth = 16;
+/** So many values exceed the caches. A scan then waits for memory or the disk, so few directions fill a tile too. */
+const minStreamedEntries = 2 ** 24;
 /** The row side scans the data twice per product, so its vectors must be this many times shorter. */
 export const minColumnsPerRow = 2;
 /** The Gram matrix costs half a product per row, and saves those of several passes. */
@@ -40,11 +44,13 @@ export const maxGramRowsPerDirection = 24;
 /** Rows whose columns of the Gram matrix are computed in one scan. */
 export const gramBatch = 64;
 
-function computeShape({ data, options: { nComponents: k } }: Setup<LanczosOptions>) {
+function computeShape({ data, options: { nComponents: k, variances } }: Setup<LanczosOptions>) {
   const { columns: d, rows: n, storage } = data as Samples;
   const width = (storage === 'csr' ? 4 : 8) * Math.ceil((k + oversampling) / directionsPerWidth);
   const passSize = width * Math.ceil((k + oversampling) / width);
-  const blockSize = storage !== 'csr' && passSize > 2 * tileWidth ? tileWidth : width;
+  const isStreamed = variances !== undefined && n * d >= minStreamedEntries;
+  const fillsTile = isStreamed ? passSize >= tileWidth : passSize > 2 * tileWidth;
+  const blockSize = storage !== 'csr' && fillsTile ? tileWidth : width;
   const hasRowSide = passSize < n && minColumnsPerRow * n <= d;
   const hasGram = hasRowSide && storage !== 'csr' && n <= maxGramRowsPerDirection * passSize;
   const restartSize = passSize + Math.max(16, paddedWidth(passSize / 4));
@@ -120,4 +126,6 @@ export type State = {
   kept: number;
   /** True if the initial vectors were nearly eigenvectors. */
   isRefining: boolean;
+  /** True while a sample of the rows corrects the Ritz vectors between two passes. */
+  usesSample?: boolean;
 };
