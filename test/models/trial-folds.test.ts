@@ -74,4 +74,10 @@ test('two outliers among a few rows are no evidence for an update', () => {
   assert.is(chooseUpdateShare({} as never, update as never, { folds, option: 'max-iter' }), 0.1);
 });
 
+test('an exact fit of a single validation row is no evidence for an update', () => {
+  const folds = [{ before: 1, after: 1e-12, rows: 1 }];
+  const update = { data: { rows: 4, classes: [] }, from: { facts: { seenWeight: 36 } } };
+  assert.is(chooseUpdateShare({} as never, update as never, { folds, option: 'max-iter' }), 0.1);
+});
+
 test.run();

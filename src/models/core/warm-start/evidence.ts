@@ -46,8 +46,11 @@ export const hasClearGain = (fold: Validation, isLogLoss: boolean): boolean =>
  * True if the validation rows justify forgetting earlier ones. The prior odds of a change are the batch's share of all rows.
  * So false alarms grow with the logarithm of the rows, and not with the number of updates.
  */
-export const showsChange = (update: Update, folds: readonly Validation[], isLogLoss: boolean) =>
-  measureEvidence(folds, isLogLoss) + Math.log(computeBatchShare(update) || 1) > minEvidence;
+export function showsChange(update: Update, folds: readonly Validation[], isLogLoss: boolean) {
+  // The length of the update was chosen on these rows, and can fit one of them exactly.
+  const free = folds.map((fold) => ({ ...fold, rows: fold.rows - 1 }));
+  return measureEvidence(free, isLogLoss) + Math.log(computeBatchShare(update) || 1) > minEvidence;
+}
 
 /** True if the batch lacks a class that chance would have included, or lacks one and has a new one. `rows`: by class. */
 export function omitsClass({ data, from }: Update, rows: readonly number[]): boolean {
