@@ -5,23 +5,31 @@ import type { Schema, TargetColumn } from './schema.ts';
 const toRef = ({ name, heading, at }: TargetColumn) =>
   heading === undefined ? { name, at } : { name, heading, at };
 
-/** The targets as ignored columns. The schemas of all targets share these objects. */
-const ignoredTargets = new WeakMap<object, Schema['leftOut']>();
+const targetsByName = new WeakMap<object, ReadonlyMap<string, TargetColumn>>();
 
-/** The schema of a model that predicts one of several targets. The other targets become ignored columns. */
+/**
+ * The schema of a model that predicts one of several targets. The other targets become ignored columns. These are listed
+ * on demand, since the lists of all targets together grow with the square of their number.
+ */
 export function schemaForTarget({ targets = [], ...schema }: Schema, name: string): Schema {
-  const index = targets.findIndex((target) => target.name === name);
-  const selected = targets[index];
-  const ignored =
-    ignoredTargets.get(targets) ?? targets.map((one) => ({ ...toRef(one), why: 'asked' as const }));
-  ignoredTargets.set(targets, ignored);
+  if (!targetsByName.has(targets))
+    targetsByName.set(
+      targets,
+      new Map(targets.toReversed().map((target) => [target.name, target])),
+    );
+  const selected = targetsByName.get(targets)!.get(name);
+  let leftOut: Schema['leftOut'] | undefined;
   return {
     ...schema,
     label:
       selected === undefined
         ? null
         : { ...toRef(selected), ...('form' in selected && { form: selected.form }) },
-    leftOut: schema.leftOut.concat(ignored.toSpliced(index, selected ? 1 : 0)),
+    get leftOut() {
+      return (leftOut ??= schema.leftOut.concat(
+        targets.flatMap((other) => (other === selected ? [] : { ...toRef(other), why: 'asked' })),
+      ));
+    },
   };
 }
 

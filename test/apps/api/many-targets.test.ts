@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
+import { schemaForTarget } from '../../../src/engine/dataset/targets.ts';
 import * as P from '../../../src/index.ts';
 import { assertRefused } from '../../helpers/refused-calls.ts';
 
@@ -38,6 +39,46 @@ test('predict: each cell is read once, and each target has its own classes', asy
   assert.equal(await model.predict([]), []);
   const strict = () => model.predict([{ price: 1, city: 'Rome' }], { strict: true });
   await assertRefused(strict, 'must be one of', 'ERR_DATA');
+});
+
+test('score: each cell is read once, and each target gets the scores of its model', async () => {
+  const model = await new P.GaussianNB({ threads: 1 }).fitTargets(rows, targets);
+  let reads = 0;
+  const counted = rows.map((row) => ({
+    ...row,
+    get price() {
+      return (reads++, row.price);
+    },
+  }));
+  const scores = await model.score(counted);
+  assert.is(reads, rows.length);
+  for (const name of targets) assert.equal(scores[name], await model.of(name).score(rows));
+  const features = rows.map(({ price, city }) => ({ price, city }));
+  const lists = Object.fromEntries(targets.map((name) => [name, rows.map((row) => row[name])]));
+  assert.equal(await model.score(features, lists as never), scores);
+  const gaps = [{ ...rows[0]!, size: null }, ...rows];
+  assert.equal(await model.score(gaps), scores);
+  await assertRefused(() => model.score(features), 'must contain each target');
+  const lacking = rows.map(({ floor: _, ...row }) => row);
+  await assertRefused(() => model.score(lacking), 'no floor');
+});
+
+test('the schemas of all targets take linear time, and still ignore the other targets', () => {
+  let reads = 0;
+  const columns = upTo(100).map((at) => ({
+    at,
+    get name() {
+      return (reads++, `store${at}`);
+    },
+  }));
+  const schema = { leftOut: [], targets: columns } as never;
+  const schemas = upTo(100).map((at) => schemaForTarget(schema, `store${at}`));
+  assert.ok(reads <= 2 * columns.length, `${reads} reads`);
+  assert.is(schemas[7]!.label!.at, 7);
+  assert.equal(
+    structuredClone(schemas[7]!).leftOut.map(({ at }) => at),
+    upTo(100).toSpliced(7, 1),
+  );
 });
 
 test('if no row has all targets, the refusal says why rows were skipped', async () => {

@@ -356,15 +356,20 @@ export class Predictor<P> {
     y?: InputData['y'],
     options: MetadataOptions = {},
   ): Promise<Evaluation> {
+    return this.evaluateInput({ X, y }, options);
+  }
+
+  /** `evaluate`, also for the labels of several targets. */
+  evaluateInput(input: InputData, options: MetadataOptions): Promise<Evaluation> {
     // NDCG is a mean over queries, which have no weights.
     const role = this.#group === undefined ? 'sampleWeight' : 'groups';
-    return withScoringValues(X, [options, role], (rows, own) => {
+    return withScoringValues(input.X, [options, role], (rows, own) => {
       const values = { ...own, ...findOffsets(rows, this.fitted, options) };
-      return this.#evaluate({ X: rows, y, values }, options?.signal);
+      return this.#evaluate({ ...input, X: rows, values }, options?.signal);
     });
   }
 
-  #evaluate({ X, y, values }: InputData, signal: AbortSignal | undefined): Promise<Evaluation> {
+  #evaluate(input: InputData, signal: AbortSignal | undefined): Promise<Evaluation> {
     const { labels } = this.#spec;
     const inputOptions = {
       compared: true,
@@ -372,9 +377,9 @@ export class Predictor<P> {
       signal,
       command: 'evaluate' as const,
     };
-    return this.#withInput({ X, y, values }, inputOptions, (session, trained, data) => {
+    return this.#withInput(input, inputOptions, (session, trained, data) => {
       if (labels !== 'none' && data.unlabelled === true) {
-        const rule = !isMatrix(X)
+        const rule = !isMatrix(input.X)
           ? 'the rows must contain the target column, or y must be given'
           : `y must have the ${labels === 'class' ? 'labels' : 'numbers'}`;
         throw configError(rule, 'neither');

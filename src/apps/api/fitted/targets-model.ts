@@ -15,19 +15,16 @@ import {
 } from './fitted-params.ts';
 import { saveFitted, type Fitted, type FitSummary } from './fitted.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import type { AnyRow, Data } from '../inputs/rows.ts';
+import { isMatrix, type AnyRow, type Data } from '../inputs/rows.ts';
 import type { Predictor } from './predictor.ts';
 import type { RowChecks } from './strict.ts';
 import { createTargetsPredictor } from './targets-predictor.ts';
 import { awaitAllSettled } from '../../../base/lists.ts';
-import { extractPreprocessing } from '../../../data/preprocessing.ts';
 import type { InputData } from '../inputs/input-types.ts';
-import { withSharedTable } from '../inputs/table-input.ts';
-import { isStream } from '../tables/sources.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
 import { captureData } from '../inputs/capture-input.ts';
 import { predictionOptions, type FitOptions } from '../estimators/estimator.ts';
-import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
+import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
@@ -106,51 +103,46 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     row: R | ArrayLike<number>,
     checks: RowChecks = {},
   ): PredictedTargets<Name, Model> {
-    const predictions = Array.from(this.#models, ([name, model]) => [
+    // All models make the same strict check, whose time grows with the number of targets.
+    const lenient = checks?.strict === true ? { ...checks, strict: false } : checks;
+    const predictions = Array.from(this.#models, ([name, model], t) => [
       name,
-      model.predictOne(row as never, checks),
+      model.predictOne(row as never, t === 0 ? checks : lenient),
     ]);
     return Object.fromEntries(predictions) as PredictedTargets<Name, Model>;
   }
 
-  /** Evaluates each target. Its true values are a column of the rows, or the list under its name in `y`. */
+  /**
+   * Evaluates each target. Its true values are a column of the rows, or the list under its name in `y`. As in the fit, a
+   * table's row is skipped if any of its targets is missing.
+   */
   async score<R extends AnyRow>(
     X: Data<R>,
     y?: Readonly<Record<Name, LabelList>>,
     options: AbortOptions = {},
   ): Promise<Readonly<Record<Name, Metrics>>> {
-    const score = (data: unknown, lists?: typeof y) =>
-      this.#mapTargets((model, name) =>
-        model.score(data as never, lists?.[name] as never, options),
-      );
-    const input = { X, ...(y && { targets: y }) };
-    const scores = await (isStream(X)
-      ? this.#share(input, options, score)
-      : score(captureData(X, this.#options), y));
+    const scores = await (isMatrix(X) || this.#fitted.facts.schema === undefined
+      ? this.#scoreMatrix(captureData(X, this.#options), y, options)
+      : this.#scoreTable({ X, ...(y && { targets: y }) }, options));
     return Object.fromEntries(scores) as Record<Name, Metrics>;
   }
 
-  /** A stream can be read only once, so the models of all targets share one copy of it. */
-  #share<T>(
-    input: InputData,
-    { signal }: AbortOptions,
-    use: (data: object) => Promise<T>,
-  ): Promise<T> {
-    const like = extractPreprocessing('samples', this.#fitted);
-    return withSharedTable(
-      { job: 'predict', options: addSignal({}, signal) },
-      input,
-      { compared: true, labels: 'none', like },
-      use,
+  /** One job reads the table, since its rows hold all targets. @throws ERR_CONFIG if it lacks one */
+  async #scoreTable(input: InputData, options: AbortOptions): Promise<[string, Metrics][]> {
+    const { targets = [] } = await this.#predictor.evaluateInput(input, options);
+    const scored = new Set(targets.map(({ name }) => name));
+    const absent = this.targets.find((name) => !scored.has(name));
+    if (absent === undefined) return targets.map(({ name, metrics }) => [name, metrics]);
+    throw configError(
+      'the rows must contain each target column, or y must have it',
+      `no ${absent}`,
     );
   }
 
-  /** Calls `callback` for all targets concurrently, so that every model captures the rows at the time of the call. */
-  #mapTargets<T>(
-    callback: (model: Model, name: Name) => Promise<T>,
-  ): Promise<(readonly [Name, T])[]> {
+  /** Scores all targets concurrently, so that every model captures its labels at the time of the call. */
+  #scoreMatrix(X: object, y: Readonly<Record<Name, LabelList>> | undefined, options: AbortOptions) {
     const pending = Array.from(this.#models, async ([name, model]) => {
-      return [name, await callback(model, name)] as const;
+      return [name, await model.score(X as never, y?.[name] as never, options)] as const;
     });
     return awaitAllSettled(pending);
   }

@@ -17,7 +17,6 @@ import type { ColumnTable } from '../../../data/load-samples.ts';
 import { checkRowCount, hasRowValues, takeRowValues, type RowValues } from './row-values.ts';
 import { applyRowValues } from './apply-row-values.ts';
 import { addTimes } from '../../../jobs/evaluate/row-times.ts';
-import { markCaptured } from './capture-input.ts';
 import { hasNoHeader, isDataTable } from '../tables/data-table.ts';
 
 export type Call = { readonly job: 'fit' | 'predict'; readonly options: FitOptions };
@@ -43,9 +42,6 @@ async function chooseStore({ memory = Infinity }: FitOptions) {
   };
 }
 
-/** Stand-ins for streams that `withSharedTable` has collected. */
-const sharedTables = new WeakMap<object, CollectedTable>();
-
 /** Reads a table to its end; see `collectTable`. */
 export async function collectInput(
   { job, options: fit }: Call,
@@ -57,8 +53,6 @@ export async function collectInput(
   const isPositional =
     isDataTable(X) && (X.columns.length === like?.columns || hasNoHeader(X.columns));
   if (!isPositional) checkNamed(like);
-  const shared = sharedTables.get(X);
-  if (shared !== undefined) return { ...shared, close: () => Promise.resolve() };
   const isNamed = Array.isArray(several);
   const targets = isNamed ? (several as string[]) : typeof y === 'string' ? [y] : [];
   const lists = (isNamed ? {} : (several ?? {})) as Readonly<Record<string, Labels>>;
@@ -84,20 +78,6 @@ export async function collectInput(
     store: isStream(X) ? await chooseStore(fit) : {},
     signal: fit.signal,
   });
-}
-
-/** Reads a stream once, for several models with the same columns. `use` gets a stand-in that they accept as `X`. */
-export async function withSharedTable<T>(
-  call: Call,
-  input: InputData,
-  options: InputOptions,
-  use: (X: object) => Promise<T>,
-): Promise<T> {
-  const table = await collectInput(call, input, options);
-  const standIn = {};
-  markCaptured(standIn);
-  sharedTables.set(standIn, table);
-  return use(standIn).finally(() => table.close());
 }
 
 /** The rows that a load keeps: it drops those without a label, for example. A second load, with the row numbers, tells. */

@@ -326,8 +326,9 @@ async function evaluateTargets<T>(
 ): Promise<readonly T[]> {
   const { splitTargets } = await import('../save/targets.ts');
   const results: T[] = [];
+  const present = new Map(data.targets?.map((target) => [target.name, target]));
   for (const { name, trained: targetModel } of splitTargets(trained)) {
-    const target = data.targets?.find((candidate) => candidate.name === name);
+    const target = present.get(name);
     if (target !== undefined)
       results.push(await evaluate(name, targetModel, withTarget(data, target)));
   }
