@@ -244,4 +244,16 @@ test('a split can be destructured in the order of scikit-learn, and testSize can
   assert.equal([train.length, held.length], [71, 13]);
 });
 
+test('a scaler reads row objects row by row, which keeps wide ones in the cache', async () => {
+  const order: number[] = [];
+  const rows = [0, 1, 2].map((i) => {
+    const get = () => (order.push(i), i);
+    const field = { get, enumerable: true };
+    return Object.defineProperties({}, { a: field, b: field });
+  });
+  const scaler = await new library.StandardScaler().fit(rows);
+  await scaler.transform(rows);
+  assert.equal(order.slice(-6), [0, 0, 1, 1, 2, 2]);
+});
+
 test.run();

@@ -1,6 +1,6 @@
 // Reads a dense matrix or a numeric table as float64 rows, for the functions that run outside a host.
 import { configError, throwConfigError } from '../../../base/errors.ts';
-import { toRecord } from '../../../data/cells/records.ts';
+import { lookUpColumn, toRecord } from '../../../data/cells/records.ts';
 import { toNumber } from '../../../data/cells/values.ts';
 import { isMissing } from './labels.ts';
 import { resolveMetadata } from '../estimators/fit-roles.ts';
@@ -16,7 +16,14 @@ import {
   checkFlatLength,
 } from './matrix.ts';
 import { isMatrix, isRows, type AnyRow } from './rows.ts';
-import { countRows, readRowValues, readValues, measureRowCost, type Data } from './selection.ts';
+import {
+  countRows,
+  readRowValues,
+  readValues,
+  measureRowCost,
+  requireInputColumn,
+  type Data,
+} from './selection.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
@@ -87,10 +94,18 @@ export function* openDenseRows(
       return isComplete;
     },
   });
-  if (names && (isDataTable(X) || isRows(X))) {
+  const option = `each feature of ${caller}`;
+  if (names && isDataTable(X)) {
     const columns: (readonly unknown[])[] = [];
-    for (const name of names) columns.push(yield* readValues(X, name, `each feature of ${caller}`));
+    for (const name of names) columns.push(yield* readValues(X, name, option));
     return open(names.length, (row) => columns.map((cells) => cells[row]));
+  }
+  if (names && isRows(X)) {
+    // Row by row: the cells of a column of wide objects are too far apart for the processor's caches.
+    const keys = yield* mapInSteps(names.length, cellCost, (j) =>
+      requireInputColumn(X, names[j]!, option),
+    );
+    return open(keys.length, (row) => keys.map((key) => lookUpColumn(X[row]!, key)));
   }
   if (!isMatrix(X) || isSparse(X))
     throw configError(

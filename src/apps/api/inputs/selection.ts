@@ -52,8 +52,7 @@ export function* readValues<T>(
   }
   if (isDataTable(X)) return yield* tableInternals.get(X)!.readColumn(source);
   if (!isRows(X)) throw configError(`${option} must have a value for each row`, source);
-  const name = findInputColumn(X, source);
-  if (name === undefined) throw configError(`${option} must name a column of the rows`, source);
+  const name = requireInputColumn(X, source, option);
   return yield* mapInSteps(n, cellCost, (row) => lookUpColumn(X[row] as Row, name));
 }
 
@@ -77,6 +76,13 @@ export function findInputColumn(X: unknown, text: unknown): string | undefined {
   if (!Array.isArray(X) || !isRows(X)) return undefined;
   if (X.some((row) => isRecord(row) && lookUpColumn(row, text) !== undefined)) return text;
   return isRecord(X[0]) ? findColumnName(Object.keys(toRecord(X[0])), text) : undefined;
+}
+
+/** `findInputColumn`. @throws ERR_CONFIG if the rows lack the column */
+export function requireInputColumn(X: Data, text: string, option: string): string {
+  const name = findInputColumn(X, text);
+  if (name === undefined) throw configError(`${option} must name a column of the rows`, text);
+  return name;
 }
 
 export const hasColumn = (X: unknown, name: unknown): name is string =>
