@@ -89,12 +89,13 @@ export function readHeadLines(
   const lines: HeadLine[] = [];
   let at = 0;
   for (let number = 1; at < head.text.length && lines.length < maxLines; number++) {
-    const feed = head.text.indexOf(10, at);
+    // Both calls into Node take much longer than an empty line needs.
+    const feed = head.text[at] === 10 ? at : head.text.indexOf(10, at);
     if (feed < 0 && !head.whole) break;
     const next = feed < 0 ? head.text.length : feed + 1;
     let end = feed < 0 ? next : feed;
     while (feed >= 0 && end > at && head.text[end - 1] === 13) end--;
-    const text = head.text.toString('utf8', at, end);
+    const text = end > at ? head.text.toString('utf8', at, end) : '';
     if (!skip.test(text)) lines.push({ number, at: at + head.mark, next: next + head.mark, text });
     at = next;
   }

@@ -12,15 +12,23 @@ import { parseAddend, UNLABELED_ADDENDS } from './sums.ts';
 import { findTotalLabel, hasTotalWord, isStatisticName } from './total-names.ts';
 import { findTotals } from './totals.ts';
 
-/** Splits a line lazily: few rows are examined, and rows of wide tables are long. */
-function createLazyRow(line: Row['line'], delimiter: string): Row {
-  let cells: readonly string[] | undefined;
-  return {
-    line,
-    get cells() {
-      return (cells ??= splitCells(line.text, delimiter));
-    },
-  };
+/**
+ * Splits a line lazily: few rows are examined, and rows of wide tables are long. An object with a getter of its own would
+ * take far more memory, and a head may have a million lines.
+ */
+class LazyRow implements Row {
+  readonly line: Row['line'];
+  readonly #delimiter: string;
+  #cells: readonly string[] | undefined;
+
+  constructor(line: Row['line'], delimiter: string) {
+    this.line = line;
+    this.#delimiter = delimiter;
+  }
+
+  get cells(): readonly string[] {
+    return (this.#cells ??= splitCells(this.line.text, this.#delimiter));
+  }
 }
 
 /** True if half of the last row's numbers are more than twice those of every other row, as sums are. */
@@ -150,7 +158,7 @@ export function findSummaryLines(
   ).length;
   const lines = all
     .filter(({ at, text }) => at >= dataAt && !isCommentLine(text, dialect.tidying))
-    .map((line) => createLazyRow(line, dialect.delimiter));
+    .map((line) => new LazyRow(line, dialect.delimiter));
   const { rowsEnd, footerStart, second } = findFooter(lines, dialect);
   const rows = lines.slice(0, rowsEnd).filter((row) => !isBlank(row));
   const body = { head, dialect, rows, closing: listClosingRows(rows) };
