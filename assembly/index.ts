@@ -68,6 +68,7 @@ export { mf_rows, mf_moments, mf_rows_error } from './models/mf-rows';
 export { mf_top, mf_sort_items, mf_quantize_items, mf_top_users } from './models/mf-top';
 export { mf_begin } from './models/mf-warm-start';
 export { mf_block, mf_block_error, mf_predict } from './models/mf';
+export { mixture_measure_origin, mixture_expect_sparse, mixture_add_sparse_moments, mixture_add_origin } from './models/mixture-sparse';
 export { mixture_covariance, mixture_factor, mixture_conditioning } from './models/mixture-update';
 export { mixture_expect, mixture_read_lines, mixture_harden, mixture_sum_densities, mixture_add_moments } from './models/mixture';
 export { near_open_balls } from './models/near-ball';

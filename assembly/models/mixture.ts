@@ -18,9 +18,9 @@ import { high64, low64, madd64 } from '../simd';
 /** The most rows of a call. */
 @binding const MIXTURE_ROWS: i32 = 64;
 /** Bytes of a number for each of these rows. */
-const LINE: usize = <usize>MIXTURE_ROWS << 3;
+export const LINE: usize = <usize>MIXTURE_ROWS << 3;
 /** A row with a smaller responsibility is left out of a component's moments. Most are, once components are apart. */
-const MIN_RESPONSIBILITY: f64 = 1e-12;
+export const MIN_RESPONSIBILITY: f64 = 1e-12;
 /** The same for f32 products. They follow an E-step in f32, whose responsibilities are off by more than this. */
 const MIN_FLOAT_RESPONSIBILITY: f64 = 1e-7;
 
@@ -114,7 +114,7 @@ function measureFullFloats(bytes: usize, d: i32, panels: usize, mean: usize, fac
 }
 
 /** Turns K lines of squared distances into responsibilities, and writes the log densities after them. */
-function normalizeLines(bytes: usize, K: i32, constants: usize, lines: usize): void {
+export function normalizeLines(bytes: usize, K: i32, constants: usize, lines: usize): void {
   const size = <usize>K * LINE;
   for (let first = lines; first < lines + bytes; first += 16) {
     let highest = f64x2.splat(-Infinity), sum = f64x2.splat(0);

@@ -1,4 +1,4 @@
-// assembly/models/bayes.ts and mixture.ts: the sums and scores of naive Bayes, and both steps of EM.
+// assembly/models/bayes.ts, mixture.ts and mixture-sparse.ts: the sums and scores of naive Bayes, and both steps of EM.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../src/base/lists.ts';
@@ -251,5 +251,46 @@ for (const isFull of [0, 1]) {
     },
   );
 }
+
+onEveryBuild('the kernels of a diagonal mixture do a step of EM on sparse rows', (lab) => {
+  for (const [count, d] of [
+    [1, 1],
+    [13, 3],
+    [64, 22],
+  ] as const) {
+    lab.reset();
+    const { X, w, chunk } = placeRows(lab, count, d);
+    const entries = X.flatMap((x) => {
+      const columns = upTo(d).filter((j) => x[j] !== 0);
+      const values = Float32Array.from([...columns.map((j) => x[j]!), 0]);
+      return [lab.input(Int32Array.from([...columns, 0])), lab.input(values), columns.length, 0];
+    });
+    const { components, operands } = placeComponents(lab, d, 0);
+    const [steps, cells] = [X.map((x) => expect(x, components)), countMomentCells(d, 0)];
+    const common = {
+      ...chunk,
+      ...operands,
+      directory: lab.input(Int32Array.from(entries)),
+      origins: lab.output(8 * K),
+      moments: lab.output(new Float64Array(K * cells)),
+    };
+    callKernel(lab, 'mixture_measure_origin', common);
+    callKernel(lab, 'mixture_expect_sparse', common);
+    const densities = steps.map(({ density }) => density);
+    allClose(lab.f64(operands.lines + mixtureResultBytes(K - 1), count), densities, 1e-11, 'E');
+    callKernel(lab, 'mixture_add_sparse_moments', common);
+    callKernel(lab, 'mixture_add_origin', common);
+    const wanted = components.flatMap(({ mean }, k) => {
+      const sum = (term: (x: number[]) => number) =>
+        sumBy(upTo(count), (i) => w[i]! * steps[i]!.shares[k]! * term(X[i]!));
+      const listSums = (power: number) =>
+        upTo(align(d, 4)).map((j) => (j < d ? sum((x) => (x[j]! - mean[j]!) ** power) : 0));
+      return [sum(() => 1), 0, ...listSums(1), ...listSums(2)];
+    });
+    // Each row may leave out a responsibility of 1e-12, with a weight of 4 and a square of 4.
+    allClose(lab.f64(common.moments, K * cells), wanted, 2 * 16 * count * 1e-12, 'moments');
+    lab.check(`${count} × ${d}`);
+  }
+});
 
 test.run();

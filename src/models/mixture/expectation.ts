@@ -4,20 +4,56 @@ import {
   mixtureResultBytes,
   mixtureScratchBytes,
 } from '../../engine/memory/bindings/models/mixture.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Context } from '../../engine/program/program.ts';
 import { allocateArray, callKernel, f32, f64, i32, u8 } from '../core/solver/buffers.ts';
+import type { Chunk } from '../core/solver/partition.ts';
 import { defineState, Solver, type SolverSetup } from '../core/solver/solver.ts';
 
 export type MixtureShape = Readonly<Record<'K' | 'd' | 'isFull', number>>;
 
-/** A worker's operands of mixture_expect. */
-export const getScratch = defineState(
-  (ctx: Pick<Context<unknown>, 'arena'> & { readonly shape: MixtureShape }) => {
-    const { K, d, isFull } = ctx.shape;
-    const lines = allocateArray(ctx, u8(mixtureResultBytes(K)));
-    return { K, isFull, lines, scratch: allocateArray(ctx, u8(mixtureScratchBytes(d))) };
-  },
-);
+type StepContext = Pick<Context<unknown>, 'arena' | 'kernels'> & {
+  readonly data: Samples;
+  readonly shape: MixtureShape;
+};
+
+/** True if the kernels visit only the nonzero values of a row. */
+export const skipsZeros = ({ storage }: Pick<Samples, 'storage'>, isFull: number | boolean) =>
+  storage === 'csr' && !isFull;
+
+/** A worker's operands of the E-step. */
+const getScratch = defineState((ctx: StepContext) => {
+  const { K, d, isFull } = ctx.shape;
+  const scratchBytes = skipsZeros(ctx.data, isFull) ? 0 : mixtureScratchBytes(d);
+  return {
+    K,
+    isFull,
+    lines: allocateArray(ctx, u8(mixtureResultBytes(K))),
+    origins: allocateArray(ctx, f64(K)),
+    scratch: allocateArray(ctx, u8(scratchBytes)),
+  };
+});
+
+type Components = Readonly<Record<'means' | 'factors' | 'constants', ArrayBufferView | number>>;
+
+/** `expect` writes the responsibilities of a chunk to the `lines` of `operands`. `isHard`: all factors are diagonal. */
+export function openExpectation(
+  ctx: StepContext,
+  { means, factors, constants }: Components,
+  { usesFloats = false, isHard = false } = {},
+) {
+  const { d, isFull } = ctx.shape;
+  const operands = { ...getScratch(ctx), means, factors, constants };
+  if (!skipsZeros(ctx.data, isFull)) {
+    const dense = { ...operands, usesFloats, isFull: isFull && !isHard };
+    return { operands, expect: (chunk: Chunk) => callKernel(ctx, 'mixture_expect', dense, chunk) };
+  }
+  callKernel(ctx, 'mixture_measure_origin', { d }, operands);
+  return {
+    operands,
+    expect: (chunk: Chunk) => callKernel(ctx, 'mixture_expect_sparse', operands, chunk),
+  };
+}
 
 type ScoreOptions = Omit<MixtureShape, 'd'> &
   Readonly<Record<'means' | 'factors' | 'constants', number>> & {
@@ -40,12 +76,12 @@ const solver = new Solver({
 });
 
 export const mixtureScores = solver.localProgram((ctx, { scan }) => {
-  const { K, hasProbabilities, means, factors, constants } = ctx.options;
+  const { K, hasProbabilities } = ctx.options;
   const { best, probabilities, densities } = ctx.buffers;
-  const operands = { ...getScratch(ctx), means, factors, constants, usesFloats: 0 };
+  const { operands, expect } = openExpectation(ctx, ctx.options);
   scan((chunk) => {
     const { row, count } = chunk;
-    callKernel(ctx, 'mixture_expect', operands, chunk);
+    expect(chunk);
     const outputs = {
       best: best.byteOffset + 4 * row,
       probabilities: hasProbabilities ? probabilities.byteOffset + 4 * K * row : 0,

@@ -7,7 +7,7 @@ import { callKernel, f32, f64, viewRecord } from '../core/solver/buffers.ts';
 import { Solver, type SolverSetup, type TaskSteps, type TaskCall } from '../core/solver/solver.ts';
 import { axpy, clear } from '../core/solver/vectors.ts';
 import { computeConstant, countFactorCells, isFull, type CovarianceType } from './components.ts';
-import { getScratch } from './expectation.ts';
+import { openExpectation, skipsZeros } from './expectation.ts';
 import { addIndicatorNoise, type Indicators } from './indicators.ts';
 
 export type MixtureOptions = {
@@ -66,19 +66,19 @@ const sumMoments = solver.task(
   'expect',
   { reads: ['means', 'factors', 'constants'], sums: 'moments' },
   (ctx, { scan, term }, summation: Summation) => {
-    const { means, factors, constants } = ctx.buffers;
     const usesFloats = ctx.options.tol >= minFloatTolerance;
-    const isHard = summation === 'hard';
-    const common = { ...getScratch(ctx), means, factors, constants, moments: term };
-    const operands = { ...common, usesFloats: summation === 'f32' };
-    const expectation = { ...common, usesFloats, isFull: common.isFull && !isHard };
+    const [isHard, isSparse] = [summation === 'hard', skipsZeros(ctx.data, ctx.shape.isFull)];
+    const step = openExpectation(ctx, ctx.buffers, { usesFloats, isHard });
+    const operands = { ...step.operands, moments: term, usesFloats: summation === 'f32' };
     let logLikelihood = 0;
     scan((chunk) => {
-      callKernel(ctx, 'mixture_expect', expectation, chunk);
+      step.expect(chunk);
       if (isHard) callKernel(ctx, 'mixture_harden', operands, chunk);
       logLikelihood += callKernel(ctx, 'mixture_sum_densities', operands, chunk);
-      callKernel(ctx, 'mixture_add_moments', operands, chunk);
+      if (isSparse) callKernel(ctx, 'mixture_add_sparse_moments', operands, chunk);
+      else callKernel(ctx, 'mixture_add_moments', operands, chunk);
     });
+    if (isSparse) callKernel(ctx, 'mixture_add_origin', operands, ctx.shape);
     return { logLikelihood };
   },
 );

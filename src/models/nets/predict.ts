@@ -17,12 +17,13 @@ import type { CodePredictions, Predictions } from '../core/predict/predictions.t
 import { runPass } from '../core/train/pass.ts';
 import { unpackBytes } from '../core/parallel/rows.ts';
 import { linkCode } from '../core/predict/link-functions.ts';
+import { createEncoder } from './encoder.ts';
 import { computeLoss, type Loss } from './loss.ts';
 import { paddedRowBytes, type Net } from './network.ts';
 import { forward, allocateWorkspace, createAllocator } from './pass.ts';
 import { layOutActivations, rowsPerChunk } from './activations.ts';
 import type { Weights } from './weights.ts';
-import { codeLayer, lossFromFacts, netFromFacts, type NetFacts } from './stored.ts';
+import { lossFromFacts, netFromFacts, type NetFacts } from './stored.ts';
 import { loadWeights } from './tensors.ts';
 import { addPartitionSums, callKernel, f32, viewSums } from '../core/solver/buffers.ts';
 import type { Chunk } from '../core/solver/partition.ts';
@@ -38,8 +39,6 @@ type ScoreOptions = {
   readonly loss: Loss | undefined;
   /** Number of classes; 0 for other tasks. */
   readonly K: number;
-  /** Index of the autoencoder's code layer; −1 for other networks. */
-  readonly code: number;
   /** True if only the sums are needed: each thread then reuses one chunk's output memory. */
   readonly isSumsOnly: boolean;
 };
@@ -49,26 +48,19 @@ const chunkRows = (net: Net): number => rowsPerChunk(net, 128);
 
 const solver = new Solver({
   name: 'net-score',
-  shape({
-    data,
-    options: { net, code, K, isSumsOnly },
-    workers,
-    partitions,
-  }: SolverSetup<ScoreOptions>) {
+  shape({ data, options: { net, K, isSumsOnly }, workers, partitions }: SolverSetup<ScoreOptions>) {
     return {
       net,
       K,
       partitions,
       rows: isSumsOnly ? workers * chunkRows(net) : data.rows,
-      /** Cells per row: of the scores (with one extra cell at the end), and of an autoencoder's code. */
+      /** Cells of a row's scores, with one extra cell at the end. */
       scoreWidth: net.layers.at(-1)!.units + 1,
-      codeWidth: net.layers[code]?.units ?? 0,
       workBytes: unpackBytes(data, net.sparse ? pairArrayBytes(net.features) : 0),
     };
   },
-  buffers: ({ rows, scoreWidth, codeWidth, K, partitions }) => ({
+  buffers: ({ rows, scoreWidth, K, partitions }) => ({
     scores: f32(rows * scoreWidth),
-    codes: f32(rows * codeWidth),
     ...scoringBuffers(rows, K, partitions),
   }),
   chunkRows: ({ net }) => chunkRows(net),
@@ -92,7 +84,7 @@ const getState = defineState(({ arena, kernels, userKernels, work, shape: { net 
 /** Scores a chunk of rows, and adds to the sums. */
 function scoreChunk(ctx: Worker, chunk: Chunk, sums: Float64Array) {
   const { kernels, options, buffers } = ctx;
-  const { net, weights, means, scales, loss, K, code } = options;
+  const { net, weights, means, scales, loss, K } = options;
   const { row, storage, count, directory, d: columns, scale } = chunk;
   const { tools, activations, at, costs } = getState(ctx);
   const part = { activations, at, first: 0, count, groups: undefined, group: 0, seed: 0 };
@@ -101,16 +93,13 @@ function scoreChunk(ctx: Worker, chunk: Chunk, sums: Float64Array) {
   const rows = net.sparse ? { rows: { storage, directory, columns, scale, scales } } : {};
   const outputs = forward(tools, net, weights, part, rows);
   const { units, rowBytes } = net.layers.at(-1)!;
-  const [scoreBytes, codeBytes] = [ctx.shape.scoreWidth * 4, ctx.shape.codeWidth * 4];
+  const scoreBytes = ctx.shape.scoreWidth * 4;
   /** Row index of this chunk's outputs in the buffers. */
   const to = options.isSumsOnly ? ctx.worker * chunkRows(net) : row;
   const scores = buffers.scores.byteOffset + to * scoreBytes;
   kernels.rows_repack(count, units * 4, rowBytes, scoreBytes, outputs, scores);
   if (loss === undefined) return;
-  if (loss.target === 'columns') {
-    const [a, codes] = [at + activations.a[code]!, buffers.codes.byteOffset + to * codeBytes];
-    kernels.rows_repack(count, codeBytes, net.layers[code]!.rowBytes, codeBytes, a, codes);
-  } else {
+  if (loss.target !== 'columns') {
     if (K === 0) kernels.f32_scale(2 * count, 1 / loss.factor, scores);
     const link = linkCode[K === 0 ? 'sum' : units === 1 ? 'logistic' : 'softmax'];
     const scoring = { K, width: units, link, base: loss.mean, factors: 0, scores };
@@ -141,7 +130,6 @@ function createScoreOptions(
     means: tensorAddress(trained, 'means'),
     scales: tensorAddress(trained, 'scales'),
     K: facts.classes.length,
-    code: facts.task === 'autoencoder' ? codeLayer(facts) : -1,
     isSumsOnly,
   };
 }
@@ -193,12 +181,11 @@ export async function predictNet(
   trained: TrainedModel<NetFacts>,
   data: Samples,
 ): Promise<Predictions> {
-  const run = await scoreRows(session, trained, data, { isSumsOnly: false });
-  const facts = trained.facts;
-  const { classes, task } = facts;
-  const { codes, numbers } = run.buffers;
+  const { classes, task } = trained.facts;
   if (task === 'autoencoder')
-    return { kind: 'codes', columns: facts.hiddenLayerSizes[codeLayer(facts)]!, values: codes };
-  if (task === 'regression') return { kind: 'numbers', values: Float32Array.from(numbers) };
+    return computeOutputs(session, createEncoder(session, trained, data), data);
+  const run = await scoreRows(session, trained, data, { isSumsOnly: false });
+  if (task === 'regression')
+    return { kind: 'numbers', values: Float32Array.from(run.buffers.numbers) };
   return readClassPredictions(run, classes);
 }

@@ -25,10 +25,15 @@ const common = { threads: 1, table };
 const brief = { ...common, maxIter: 2 };
 const few = { ...brief, nComponents: 2 };
 
-function assertClose(found: ArrayLike<number> | number, expected: ArrayLike<number> | number) {
+function assertClose(
+  found: ArrayLike<number> | number,
+  expected: ArrayLike<number> | number,
+  tolerance = 1e-6,
+) {
   const [a, b] = [found, expected].map((x) => (typeof x === 'number' ? [x] : Array.from(x)));
   assert.ok(
-    a!.length === b!.length && a!.every((x, k) => Math.abs(x - b![k]!) <= 1e-6 * (1 + Math.abs(x))),
+    a!.length === b!.length &&
+      a!.every((x, k) => Math.abs(x - b![k]!) <= tolerance * (1 + Math.abs(x))),
     `${String(a)} and ${String(b)}`,
   );
 }
@@ -37,6 +42,24 @@ function assertClose(found: ArrayLike<number> | number, expected: ArrayLike<numb
 function encodeRows(model: object): number[][] {
   const { facts } = findFitted(model)!;
   return rows.slice(0, 12).map((row) => Array.from(createEncoder(facts as never)(row)));
+}
+
+/** Makes a model count the numbers that it reads of its tensors. Returns a function for that count. */
+function countReads(model: object): () => number {
+  let reads = 0;
+  const watch = (values: Float32Array): Float32Array =>
+    new Proxy(values, {
+      get(target, key) {
+        const found = target[key];
+        if (key === 'subarray') return (...range) => watch(target.subarray(...range));
+        if (typeof found !== 'function' || key === 'constructor')
+          return ((reads += Number(/^\d/.test(String(key)))), found);
+        return ((reads += target.length), found.bind(target));
+      },
+    });
+  for (const tensor of findFitted(model)!.tensors)
+    Object.assign(tensor, { values: watch(tensor.values as Float32Array) });
+  return () => reads;
 }
 
 test.after(P.close);
@@ -55,11 +78,16 @@ for (const [estimator, method] of [
   [new P.GaussianMixture({ ...few, covarianceType: 'diag' }), 'scoreSampleOne'],
   [new P.PCA({ ...common, nComponents: 2 }), 'transformOne'],
   [new P.NMF(few), 'transformOne'],
+  [new P.Autoencoder({ ...brief, hiddenLayerSizes: [2] }), 'transformOne'],
 ] as const) {
-  test(`${estimator.constructor.name}.${method}: a row gives what its dense numbers give`, async () => {
+  test(`${estimator.constructor.name}.${method}: a row gives what its dense numbers give, without visiting the vocabulary`, async () => {
     const model = await estimator.fit(rows, method === 'predictProbaOne' ? y : undefined);
-    for (const [i, dense] of encodeRows(model).entries())
-      assertClose(model[method](rows[i]), model[method](dense));
+    const [getReads, dense] = [countReads(model), encodeRows(model)];
+    for (const [i, x] of dense.entries()) assertClose(model[method](rows[i]), model[method](x));
+    const before = getReads();
+    model[method](rows[3]);
+    const reads = getReads() - before;
+    assert.ok(reads < dense[0]!.length / 2, `${reads} reads`);
   });
 }
 
@@ -89,6 +117,34 @@ for (const [estimator, method] of [
     for (const [i, x] of dense.entries()) assertClose(found[i], scoreDense(x));
   });
 }
+
+test('GaussianMixture: a diagonal one of sparse rows is that of the same rows with their zeros', async () => {
+  const dense = upTo(90).map((i) =>
+    upTo(40).map((j) => (j === i % 7 ? 1 + (i % 5) : 0) + (j === 39 ? 9 * (i % 2) : 0)),
+  );
+  const columnsOf = (x: number[]) => upTo(40).filter((j) => x[j] !== 0);
+  const sparse = {
+    columns: 40,
+    rowStart: upTo(91).map((i) => dense.slice(0, i).flatMap(columnsOf).length),
+    index: dense.flatMap(columnsOf),
+    value: dense.flat().filter(Boolean),
+  };
+  const options = { threads: 1, nComponents: 2, covarianceType: 'diag' } as const;
+  const fit = (X) => new P.GaussianMixture(options).fit(X);
+  const [found, expected] = [await fit(sparse), await fit(dense)];
+  assert.is(findFitted(found)!.facts.storage, 'csr');
+  assertClose(await found.scoreSamples(sparse), await expected.scoreSamples(dense));
+});
+
+test('Autoencoder: the codes of sparse rows are those of one row, and need no decoder', async () => {
+  const model = await new P.Autoencoder({ ...brief, hiddenLayerSizes: [3, 2, 3] }).fit(rows);
+  const expected = rows.map((row) => model.transformOne(row));
+  const { tensors, facts } = findFitted(model)!;
+  // A transform that read the decoder would not find it.
+  for (const tensor of tensors) if (/[34]$/.test(tensor.name)) Object.assign(tensor, { name: '' });
+  for (const [i, code] of (await model.transform(rows)).entries())
+    assertClose(code, expected[i]!, 2 ** -24 * (facts.features as number));
+});
 
 function createDistances({ tensors }) {
   const { floats } = createTensorLookup(tensors);

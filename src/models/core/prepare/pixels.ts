@@ -1,6 +1,10 @@
 // Guesses whether the columns are pixels, by checking that they share one range of values in a sample of rows. The
 // sample is the same on any number of hosts.
 import { collective } from '../../../base/collective.ts';
+import { upTo } from '../../../base/lists.ts';
+import type { RowBlock } from '../../../engine/dataset/rows/block-source.ts';
+import { readAddress } from '../../../engine/memory/address.ts';
+import { pairArrayBytes } from '../../../engine/memory/bindings/data.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../model.ts';
 import { sameUnitMin } from '../parallel/moments.ts';
@@ -23,21 +27,32 @@ async function sampleColumnRanges(session: Session, data: Samples): Promise<read
   const directory = arena.allocate(rowIndexBytes(localSamples(data))) - first * 16;
   const reader = createRowReader(host, data, { directory, grain: 1 });
   reader.open({ first, last });
-  const [to, work] = [arena.allocate(columns * 4), arena.allocate(unpackBytes(data, 0))];
+  const work = arena.allocate(unpackBytes(data, 0));
   const min = new Array<number>(columns).fill(Number.MAX_VALUE);
   const max = new Array<number>(columns).fill(-Number.MAX_VALUE);
-  for (let i = 0; i < count; i++) {
-    const row = Math.floor((i * rows) / count);
-    if (row < first || row >= last) continue;
-    visitRows(reader, { first: row, last: row + 1 }, (block) =>
-      kernels.row_dense(storageCode[storage], block.directory, columns, scale, to, work),
-    );
-    for (let j = 0; j < columns; j++) {
-      const x = arena.f32[to / 4 + j]!;
-      min[j] = Math.min(min[j]!, x);
-      max[j] = Math.max(max[j]!, x);
+  const widen = (j: number, x: number) => {
+    min[j] = Math.min(min[j]!, x);
+    max[j] = Math.max(max[j]!, x);
+  };
+  // Only the nonzero values are visited. A column with fewer of them than rows also has a zero.
+  const nonzeros = new Int32Array(columns);
+  const addRow = ({ directory: entry }: RowBlock) => {
+    const length = kernels.row_pairs(storageCode[storage], entry, columns, scale, work);
+    const [indices, values] =
+      storage === 'csr'
+        ? [readAddress(arena, entry), readAddress(arena, entry + 4)]
+        : [work, work + pairArrayBytes(columns)];
+    for (let i = 0; i < length; i++) {
+      const j = arena.i32[indices / 4 + i]!;
+      nonzeros[j]! += 1;
+      widen(j, arena.f32[values / 4 + i]!);
     }
-  }
+  };
+  const sample = upTo(count)
+    .map((i) => Math.floor((i * rows) / count))
+    .filter((row) => row >= first && row < last);
+  for (const row of sample) visitRows(reader, { first: row, last: row + 1 }, addRow);
+  for (let j = 0; j < columns; j++) if (nonzeros[j]! < sample.length) widen(j, 0);
   const all = await collective(world, 'ranges', (comm) => comm.allGather({ min, max }));
   return min.map((_, j) => ({
     min: Math.min(...all.map((range) => range.min[j]!)),
