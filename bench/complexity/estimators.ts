@@ -73,7 +73,13 @@ const batchMethods = [
   ...['predict', 'predictProba', 'decisionFunction', 'transform', 'scoreSamples', 'kneighbors'],
   ...['apply', 'score', 'report'],
 ];
-const rowMethods = ['predictOne', 'transformOne', 'scoreSampleOne', 'kneighborsOne'];
+const rowMethods = [
+  'predictOne',
+  'predictProbaOne',
+  'transformOne',
+  'scoreSampleOne',
+  'kneighborsOne',
+];
 
 async function timeMethods({ P, folder, time, timeRow }: Context, model: Model, rows: Row[]) {
   const listPresent = (names: string[]) => names.filter((name) => model[name]);
@@ -106,14 +112,21 @@ function createJob(name: string, { target, options, scale = 1 }: Subject, axis: 
       // These read only the schema, which is alike for all models.
       if (name !== 'Ridge') return;
       await context.timeRow('outOfRangeFeatures', () => P.outOfRangeFeatures(model!, rows.at(-1)!));
+      await context.timeRow('strict predictOne', () =>
+        model!.predictOne!(rows.at(-1), { strict: true }),
+      );
       await time('jsonSchemaOf', () => P.jsonSchemaOf(model!));
     },
   };
 }
 
+/** Their calls may grow with the training rows, so only the axis `vocabulary` tells whether they grow with the words. */
+const storesRows = /Neighbors|DBSCAN|UMAP|^SVC/;
+
 export const estimatorJobs = Object.entries(subjects).flatMap(([name, subject]) =>
   (Object.keys(axes) as AxisName[])
     .filter((axis) => axis !== 'classes' || subject.target === 'label')
+    .filter((axis) => axis !== 'vocabulary' || storesRows.test(name))
     .filter((axis) => !name.endsWith('Scaler') || axis === 'columns' || axis === 'duplicates')
     .map((axis) => createJob(name, subject, axis)),
 );

@@ -21,3 +21,6 @@ export type Job = {
 
 /** The costs of a call. Memory is the rise of the resident set. */
 export type Cost = { readonly ms: number; readonly MiB: number; readonly isRowCall?: true };
+
+/** The cost of each call, or the message of its refusal. */
+export type Costs = Record<string, Cost | string>;

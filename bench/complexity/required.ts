@@ -1,16 +1,22 @@
-// The calls whose algorithm needs more: a pattern of `subject: call, by axis`, and the reason.
+// The calls whose algorithm needs one more power of the size: a pattern of `subject: call, by axis`, and the reason.
+// On the axes `categories` and `words`, the rows grow too.
 export const required: readonly (readonly [RegExp, string])[] = [
   [
     /^(KNeighbors\w+|NearestNeighbors|H?DBSCAN|UMAP): \w+One, by (categories|words)/,
-    'an exact search visits the stored rows, which grow too',
+    'an exact search visits the stored rows',
   ],
   [
-    /^(KNeighborsClassifier|NearestNeighbors): (predict|score|report|kneighbors)\w*, by (categories|words)/,
-    'an exact search compares all pairs of rows',
+    /^(KNeighborsClassifier|NearestNeighbors): (predict(Proba)?|score|report|kneighbors), by (categories|words)/,
+    'an exact search in many dimensions compares all pairs of rows',
   ],
-  [/^StackingClassifier: \w+, by classes/, 'the final estimator weighs each class for each class'],
-  [/^DBSCAN: fit, by (categories|words)/, 'sparse rows have no grid, so all pairs are compared'],
-  [/^SVC: \w+, by (categories|words)/, 'the landmarks grow with the rows, and are dense'],
+  [
+    /^DBSCAN: fit, by (categories|words)/,
+    'an exact search in many dimensions compares all pairs of rows',
+  ],
+  [
+    /^SVC: (fit|predict\w*|decisionFunction|score|report), by (categories|words)/,
+    'a row is compared with each landmark, and those grow with the rows',
+  ],
   [/^Autoencoder: (fit|score), by (categories|words)/, 'each row is reconstructed in every column'],
   [/^a used map|^a dropped map: readTable/, 'each key is a column; larger tables are refused'],
 ];

@@ -19,6 +19,11 @@ const createNumbers = (count: number, uniform: () => number) =>
 export const spellWord = (index: number): string =>
   `w${String(index).replace(/\d/g, (digit) => 'abcdefghij'[Number(digit)]!)}`;
 
+const createNote = (length: number, row: number, words: number) =>
+  upTo(length)
+    .map((i) => spellWord((length * row + i) % words))
+    .join(' ');
+
 export const axes = {
   rows: {
     size: 1000,
@@ -45,12 +50,14 @@ export const axes = {
   words: {
     size: 1000,
     countRows: (size) => size / 2,
-    createRow: (row, size, uniform) => ({
-      x0: uniform(),
-      note: upTo(10)
-        .map((i) => spellWord((10 * row + i) % size))
-        .join(' '),
-    }),
+    createRow: (row, size, uniform) => ({ x0: uniform(), note: createNote(10, row, size) }),
+    table: { text: ['note'] },
+  },
+  // Words without more rows.
+  vocabulary: {
+    size: 500,
+    countRows: () => 1000,
+    createRow: (row, size, uniform) => ({ x0: uniform(), note: createNote(40, row, size) }),
     table: { text: ['note'] },
   },
   classes: {
