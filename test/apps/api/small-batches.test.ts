@@ -15,6 +15,7 @@ import {
   Ridge,
   SVC,
 } from '../../../src/index.ts';
+import { findFitted } from '../../../src/apps/api/fitted/fitted.ts';
 
 const rows = Array.from({ length: 200 }, (_, i) => ({
   x: i % 9 === 0 ? null : Math.sin(i),
@@ -45,6 +46,19 @@ test('a small batch starts no thread, survives invalid rows, and lets the event 
     const batches = [rows.slice(0, 1), rows.slice(1, 129), rows.slice(129)];
     const found = await Promise.all(batches.map((batch) => model.predictProba(batch)));
     assert.equal([found.flat(), threads, turns], [expected[i], 0, i + 1]);
+  }
+});
+
+test('a small batch with an unknown category does not visit the vocabulary', async () => {
+  const cities = ['Rome', ' c1 ', '', 'NA', '[1, 2]', 'c2\n'];
+  const others = cities.map((city, i) => ({ ...rows[i]!, city }));
+  for (const Classifier of [LogisticRegression, GradientBoostingClassifier]) {
+    const model = await new Classifier({ threads: 1 }).fit(rows, 'y');
+    const expected = (await model.predictProba([...others, ...rows])).slice(0, others.length);
+    await model.predictProba(rows.slice(0, 1));
+    const feature = findFitted(model)!.facts.schema!.features.find(({ name }) => name === 'city')!;
+    Object.defineProperty(feature, 'categories', { get: () => assert.unreachable('is read') });
+    assert.equal(await model.predictProba(others), expected);
   }
 });
 

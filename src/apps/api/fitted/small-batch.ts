@@ -31,15 +31,14 @@ export function isSmallBatch(fitted: Fitted, X: InputData['X']): boolean {
   );
 }
 
-/** Returns a test for the cells that need no parsing, and cannot be an error. */
+/** Returns a test for the cells that cannot be an error: numbers, truth values and categories, known or not. */
 function createPlainCellTest(feature: FeatureColumn): (cell: unknown) => boolean {
   if (feature.part || feature.aside || 'offset' in feature) return () => false;
   if (feature.kind === 'truth') return (cell) => cell === null || typeof cell === 'boolean';
   if (feature.kind === 'number')
     return (cell) =>
       cell === null || (typeof cell === 'number' && Number.isFinite(Math.fround(cell)));
-  const known = new Set<unknown>('categories' in feature ? [null, ...feature.categories] : []);
-  return (cell) => known.has(cell);
+  return (cell) => cell === null || (typeof cell === 'string' && 'categories' in feature);
 }
 
 function dropThresholds(feature: FeatureColumn): FeatureColumn {

@@ -14,7 +14,12 @@ import { findCategory, indexCategories } from '../../../data/cells/categories.ts
 import { createCellParser } from '../../../data/cells/parser.ts';
 import { isMissing } from '../../../data/missing.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
-import type { FeatureColumn, NumberColumn, Schema } from '../../../engine/dataset/schema.ts';
+import {
+  sourceColumnName,
+  type FeatureColumn,
+  type NumberColumn,
+  type Schema,
+} from '../../../engine/dataset/schema.ts';
 import { limits } from '../../../base/limits.ts';
 import { isList, isRecord, type toCell } from '../../../data/cells/values.ts';
 import type { AnyFacts } from '../../../models/core/model/facts.ts';
@@ -34,9 +39,12 @@ function listRowColumns(
   { known, convert }: { readonly known: ReadonlySet<string>; readonly convert: typeof toCell },
   parents: readonly string[] = [],
 ): readonly string[] {
-  return Object.entries(toRecord(row)).flatMap(([key, value]) => {
+  const record = toRecord(row);
+  const prefix = parents.map((parent) => `${parent}.`).join('');
+  return Object.keys(record).flatMap((key) => {
+    const [value, name] = [record[key], prefix + key];
+    if (typeof value === 'number') return name;
     const [cell, path] = [convert(value), [...parents, key]];
-    const name = path.join('.');
     // A model may have columns that are named after wrappers of Extended JSON: `size.$numberInt`.
     if (isRecord(value) && !isRecord(cell) && !known.has(name)) {
       const wrapped = [...known].filter((column) => column.startsWith(`${name}.$`));
@@ -97,9 +105,12 @@ function createStrictCheck(schema: Schema): RowCheck {
   const rules = features.map((feature) => createCellRule(feature, schema));
   const convert = findCellConverter(schema);
   const others = [...leftOut, ...targets, ...(label ? [label] : [])].map(({ name }) => name);
+  const listKnown = (names: readonly string[]) => new Set([...names, ...others]);
+  const ownNames = features.map(sourceColumnName);
+  const ownKnown = listKnown(ownNames);
   return (row, path) => {
-    const names = matchColumnNames(row, schema);
-    const known = new Set([...names, ...others]);
+    const names = schema.rewritten ? matchColumnNames(row, schema) : ownNames;
+    const known = schema.rewritten ? listKnown(names) : ownKnown;
     // A nested object may be null. Its columns then count as missing.
     const isNullParent = (name: string) =>
       lookUpColumn(row, name) === null && names.some((column) => column.startsWith(`${name}.`));
@@ -117,6 +128,9 @@ function createStrictCheck(schema: Schema): RowCheck {
     for (const [i, name] of names.entries()) {
       const cell = readCell(row, name, path, { vectors, convert });
       if (cell === null || cell === undefined || cell === '') continue;
+      // Formatting a number takes longer than all of its checks.
+      if (typeof cell === 'number' && Number.isFinite(cell) && features[i]!.kind === 'number')
+        continue;
       const text = String(cell);
       const rule = rules[i]?.(text.normalize('NFC').trim(), cell);
       if (rule === undefined) continue;
