@@ -2,6 +2,7 @@
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { CONTEXT_LINES, readFirstAndLastLines } from '../../src/data/probe/head.ts';
 import { sumBy } from '../../src/base/lists.ts';
 import { put, loadPlainSamples, startHost } from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
@@ -131,6 +132,14 @@ test('the footer of a long file is skipped in training but kept in prediction', 
     (await loadPlainSamples(host, [path], { ...others, dropsFooter: true })).rows,
     many.length,
   );
+});
+
+test('a long run of empty lines is examined only as far as the rules look back', () => {
+  const text = Buffer.from(`a\n${'\n'.repeat(5000)}b\n`);
+  const head = { path: '', text, mark: 0, whole: true, bytes: text.length, purpose: 'samples' };
+  const lines = readFirstAndLastLines(head as never, 0);
+  assert.is(lines.length, CONTEXT_LINES + 2);
+  assert.equal(lines.at(-1), { number: 5002, at: 5002, next: 5004, text: 'b' });
 });
 
 test.run();

@@ -80,14 +80,20 @@ export function retryOrFailEmpty(head: FileHead): null {
   return null;
 }
 
-/** Returns up to `maxLines` complete lines of the head. Lines that match `skip`, by default blank ones, are left out. */
+/** No rule looks back over more lines than this, so a longer run of empty ones tells nothing more. */
+export const CONTEXT_LINES = 200;
+
+/**
+ * Returns up to `maxLines` complete lines of the head. Lines that match `skip`, by default blank ones, are left out. So is
+ * the rest of a run of over `CONTEXT_LINES` empty lines.
+ */
 export function readHeadLines(
   head: FileHead,
   maxLines: number,
   skip: RegExp = /^\s*$/,
 ): HeadLine[] {
   const lines: HeadLine[] = [];
-  let at = 0;
+  let [at, emptyRun] = [0, 0];
   for (let number = 1; at < head.text.length && lines.length < maxLines; number++) {
     // Both calls into Node take much longer than an empty line needs.
     const feed = head.text[at] === 10 ? at : head.text.indexOf(10, at);
@@ -96,7 +102,9 @@ export function readHeadLines(
     let end = feed < 0 ? next : feed;
     while (feed >= 0 && end > at && head.text[end - 1] === 13) end--;
     const text = end > at ? head.text.toString('utf8', at, end) : '';
-    if (!skip.test(text)) lines.push({ number, at: at + head.mark, next: next + head.mark, text });
+    emptyRun = text === '' ? emptyRun + 1 : 0;
+    if (emptyRun <= CONTEXT_LINES && !skip.test(text))
+      lines.push({ number, at: at + head.mark, next: next + head.mark, text });
     at = next;
   }
   return lines;

@@ -8,7 +8,7 @@
 //   month;sold                another table: names behind an empty line, where the rows above have numbers
 //   1;17
 import { classifyCell, isAmount, isFilled } from '../probe/cells.ts';
-import type { HeadLine } from '../probe/head.ts';
+import { CONTEXT_LINES, type HeadLine } from '../probe/head.ts';
 import type { Dialect } from '../probe/table-lines.ts';
 import { findIndices } from '../../base/lists.ts';
 
@@ -17,8 +17,6 @@ const NOTE =
   /^(```|\*+ |†|©|[-_=]{3,}|(sources?|notes?|quellen?|anmerkungen?|fuente) ?:|(generated|exported)(:| (on|at|by|from|with)\b| \d)|\(?\d+ rows?\b)/i;
 /** Minimum number of rows above a note or a second table. With fewer, the line may be a row itself. */
 const MIN_ROWS = 3;
-/** Number of preceding rows examined to find the numeric columns. */
-const SAMPLE_ROWS = 200;
 
 export type Row = { readonly line: HeadLine; readonly cells: readonly string[] };
 
@@ -50,7 +48,7 @@ function looksLikeHeader({ cells }: Row, above: readonly Row[], next: Row): bool
 
 /** True if the blank line above row `at` is no boundary: the row has all cells, and other rows have such lines, too. */
 function isSpacing(rows: readonly Row[], at: number): boolean {
-  const above = rows.slice(Math.max(0, at - SAMPLE_ROWS), at);
+  const above = rows.slice(Math.max(0, at - CONTEXT_LINES), at);
   const gaps = above.filter((row, i) => i > 0 && isBlank(row) && !isBlank(above[i - 1]!));
   return gaps.length > MIN_ROWS && rows[at]!.cells.length === rows[0]!.cells.length;
 }
@@ -66,7 +64,7 @@ const findSecondTable = (rows: readonly Row[], names: readonly string[]) =>
     return (
       !isRepeated &&
       !isBlank(next) &&
-      looksLikeHeader(row, rows.slice(Math.max(0, i - SAMPLE_ROWS), i), next)
+      looksLikeHeader(row, rows.slice(Math.max(0, i - CONTEXT_LINES), i), next)
     );
   });
 

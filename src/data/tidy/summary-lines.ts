@@ -14,7 +14,7 @@ import { findTotals } from './totals.ts';
 
 /**
  * Splits a line lazily: few rows are examined, and rows of wide tables are long. An object with a getter of its own would
- * take far more memory, and a head may have a million lines.
+ * take far more memory, and a head may have very many lines.
  */
 class LazyRow implements Row {
   readonly line: Row['line'];
