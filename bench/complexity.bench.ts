@@ -65,11 +65,12 @@ function measureAfresh(repeat: Repeat): Costs[] {
 
 /** Measures the suspects among `growths` again, at `size`. Each size counts with the least costs of all processes. */
 function repeatSuspects(job: Job, size: number, growths: readonly Growth[]): Growth[] {
-  let [least, found]: [Costs[] | undefined, Growth[]] = [undefined, [...growths]];
+  let least: readonly Costs[] = [];
+  let found = [...growths];
   for (let i = 0; i < repeatsMax && found.some(isExcessive); i++) {
     const names = found.filter(isExcessive).map(({ name }) => name);
     const costs = measureAfresh({ job: jobs.indexOf(job), size, names });
-    least = least?.map((before, at) => takeCheaper(before, costs[at]!, Math.min)) ?? costs;
+    least = costs.map((now, at) => takeCheaper(least[at] ?? now, now, Math.min));
     const again = compareCosts(job, size, least).filter(({ name }) => names.includes(name));
     found = found.map((one) => again.find(({ name }) => name === one.name) ?? one);
   }

@@ -6,7 +6,15 @@ import {
 } from '../../engine/memory/bindings/models/mixture.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Context } from '../../engine/program/program.ts';
-import { allocateArray, callKernel, f32, f64, i32, u8 } from '../core/solver/buffers.ts';
+import {
+  allocateArray,
+  callKernel,
+  f32,
+  f64,
+  i32,
+  u8,
+  type TypedArray,
+} from '../core/solver/buffers.ts';
 import type { Chunk } from '../core/solver/partition.ts';
 import { defineState, Solver, type SolverSetup } from '../core/solver/solver.ts';
 
@@ -34,7 +42,7 @@ const getScratch = defineState((ctx: StepContext) => {
   };
 });
 
-type Components = Readonly<Record<'means' | 'factors' | 'constants', ArrayBufferView | number>>;
+type Components = Readonly<Record<'means' | 'factors' | 'constants', TypedArray | number>>;
 
 /** `expect` writes the responsibilities of a chunk to the `lines` of `operands`. `isHard`: all factors are diagonal. */
 export function openExpectation(

@@ -139,9 +139,9 @@ test('GaussianMixture: a diagonal one of sparse rows is that of the same rows wi
 test('Autoencoder: the codes of sparse rows are those of one row, and need no decoder', async () => {
   const model = await new P.Autoencoder({ ...brief, hiddenLayerSizes: [3, 2, 3] }).fit(rows);
   const expected = rows.map((row) => model.transformOne(row));
-  const { tensors, facts } = findFitted(model)!;
-  // A transform that read the decoder would not find it.
-  for (const tensor of tensors) if (/[34]$/.test(tensor.name)) Object.assign(tensor, { name: '' });
+  const { facts } = findFitted(model)!;
+  // A transform that ran the decoder would have no memory for this many outputs.
+  Object.assign(facts, { outputs: 2 ** 28 });
   for (const [i, code] of (await model.transform(rows)).entries())
     assertClose(code, expected[i]!, 2 ** -24 * (facts.features as number));
 });
