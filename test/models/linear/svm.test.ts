@@ -1,5 +1,8 @@
 // svm and svr against a float64 SMO solver: the same optimum, a valid duality gap, and
 // thread-independent results.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { PlainSvm, PlainSvr } from '../../helpers/model-classes.ts';
@@ -26,6 +29,11 @@ import {
   crammerSingerObjective,
   type MarginProblem,
 } from '../../oracle/margin.ts';
+import { createNpy } from '../../helpers/archives.ts';
+import { resumeTraining, takeAllCheckpoints } from '../../helpers/resumed.ts';
+import { createPrng, drawNormal } from '../../../src/base/prng.ts';
+import { lowRankSize } from '../../../src/models/linear/solvers/primal/layout.ts';
+import { decodeSnapshot } from '../../../src/jobs/checkpoint/snapshot-codec.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
 type SolveOptions = Readonly<Record<string, number | string | boolean>> & {
@@ -424,6 +432,33 @@ test('svm: an uncalibrated model explains how to enable probabilities', async ()
     (error: { code: string }) => error.code,
   );
   assert.is(told, 'ERR_CONFIG');
+});
+
+test('svr: a square of correlated columns takes few products, and resumes to the same model', async () => {
+  const [prng, side] = [createPrng(148), lowRankSize.minSide];
+  const draw = (length: number) => Array.from({ length }, () => drawNormal(prng));
+  const loadings = Array.from({ length: side + 1 }, () => draw(8));
+  // The last column is the label.
+  const values = Array.from({ length: side }, () => draw(8)).flatMap((factors) =>
+    loadings.map((own) => own.reduce((sum, x, f) => sum + x * factors[f]!, drawNormal(prng) / 2)),
+  );
+  const folder = mkdtempSync(join(tmpdir(), 'perpetuum-svr-'));
+  try {
+    const [path, bytes] = [
+      join(folder, 'rows.npy'),
+      new Uint8Array(Float32Array.from(values).buffer),
+    ];
+    writeFileSync(path, createNpy("'<f4'", [side, side + 1], bytes));
+    const line = `svr ${path} --epsilon 0.2 --lambda 0.001 --no-standardize --partitions 4`;
+    const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
+    const { products } = decodeSnapshot(states.at(-1).bytes).state as { products: number };
+    // Newton steps with the diagonal and with factors take about twice as many.
+    assert.ok(done.converged && products < 350, `${products} products`);
+    const resumed = await resumeTraining(line, { threads: [1, 1] }, states.at(-3));
+    assert.is(resumed.modelHash, done.modelHash);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
 });
 
 test.run();

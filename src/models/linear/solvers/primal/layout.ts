@@ -62,7 +62,10 @@ export const matrixCells = { min: 1 << 20, max: 1 << 26, onDisk: 1 << 21 } as co
 /** Most features in a Gram matrix for the L1 penalty. */
 export const maxWorkingSet = 4096;
 
-/** The largest Gram matrices that fit: over features, and over rows. */
+/** The rank of the preconditioner of low-rank.ts. With fewer than `minSide` rows or columns, a whole factor is cheap. */
+export const lowRankSize = { rank: 128, minSide: 1024 } as const;
+
+/** The largest Gram matrices that fit: over features, and over rows; and the rank of an approximate one. */
 function planMatrices(
   data: Samples,
   { loss, l1Ratio, isSharded, maxCells }: PrimalOptions,
@@ -74,10 +77,21 @@ function planMatrices(
     : Math.min(maxCells, Math.max(matrixCells.min, 4 * countEntries(data)));
   const order = Math.floor(Math.sqrt(cells / classes));
   if (l1Ratio > 0)
-    return { maxFeatures: classes > 1 ? 0 : Math.min(columns, order, maxWorkingSet), maxRows: 0 };
+    return {
+      maxFeatures: classes > 1 ? 0 : Math.min(columns, order, maxWorkingSet),
+      maxRows: 0,
+      lowRank: 0,
+    };
   // Tall data has few rows with curvature only under a margin loss.
   const smaller = rows <= columns ? rows : hasMargin(loss) ? columns : 0;
+  const hasLowRank =
+    classes === 1 &&
+    hasMargin(loss) &&
+    data.storage !== 'csr' &&
+    Math.min(rows, columns) >= lowRankSize.minSide &&
+    lowRankSize.rank * columns <= cells;
   return {
+    lowRank: hasLowRank ? lowRankSize.rank : 0,
     maxFeatures: columns <= order ? columns : 0,
     maxRows: classes === 1 && smaller * columns <= cells ? smaller : 0,
   };
@@ -145,7 +159,7 @@ export const solutionRecords = defineResultTable('solutions', [
 ]);
 
 function listBuffers(shape: Shape) {
-  const { data, columns, classes, maxFeatures, maxRows, hasL1 } = shape;
+  const { data, columns, classes, maxFeatures, maxRows, lowRank, hasL1 } = shape;
   const order = align(Math.max(maxFeatures, maxRows), 4);
   return {
     ...listVectorBuffers(shape, vectorNames.length),
@@ -156,6 +170,8 @@ function listBuffers(shape: Shape) {
     slots: i32(maxFeatures > 0 && data.storage === 'csr' ? columns : 0),
     centre: f64(maxRows > 0 ? columns : maxFeatures),
     activeIndex: i32(4 * maxRows),
+    lowRank: f64(lowRank && (lowRank + 3) * columns),
+    lowRankCore: f64(lowRank * (lowRank + 1)),
     floors: f64(order),
     column: f64(order + 4),
     subproblem: u8(hasL1 ? blockBytes(order) + order * (4 * order + 48) : 0),

@@ -9,8 +9,8 @@ const maxTrials = 60;
 /** Relative error of a sum over the rows. */
 export const roundingError = 1e-13;
 
-/** The slope may keep these fractions of its size: where another trial takes a pass over the rows, and where only their scores. */
-const flatness = { full: 0.2, searched: 0.05 } as const;
+/** The slope may keep these fractions of its size: where another trial takes a pass over the rows, where only their scores, and in descent.ts. */
+const flatness = { full: 0.2, searched: 0.05, conjugate: 0.002 } as const;
 
 const beginLine = vectors.reduce(
   'line',
@@ -87,6 +87,27 @@ export function* searchLine(run: Run): TaskSteps<number> {
   }
   if (probesScores) yield* moveTo(run, trial.step);
   return trial.step;
+}
+
+/** The minimum along a `line` that `aimScores` has seen, as exactly as conjugate directions need. 0 if no step descends. */
+export function* findMinimum(run: Run, line: Float64Array): TaskSteps<number> {
+  const [{ ctx }, { l2 }] = [run, getPenalty(run)];
+  const { cells, weights, gradient } = vectors.view(ctx);
+  const p = line.subarray(0, cells);
+  const [cross, squares] = [dot(ctx, weights.subarray(0, cells), p), dot(ctx, p, p)];
+  const start: Trial = { step: 0, value: 0, slope: dot(ctx, gradient, line) };
+  let [low, high, wasShort]: [Trial, (Trial | undefined)?, (boolean | undefined)?] = [start];
+  for (let i = 0, step = 1; i < maxTrials && start.slope < 0; i++) {
+    const rows = yield* probeScores(ctx, [describeLoss(run), step]);
+    const trial = { step, value: 0, slope: rows.slope + l2 * (cross + step * squares) };
+    if (Math.abs(trial.slope) <= -flatness.conjugate * start.slope) return step;
+    const isShort = trial.slope < 0;
+    if (isShort) low = trial;
+    else high = trial;
+    step = proposeStep(start, low, high, isShort === wasShort);
+    wasShort = isShort;
+  }
+  return low.step;
 }
 
 /** For the L1 penalty: halves the step until it gives some of the `predicted` change (Armijo). */

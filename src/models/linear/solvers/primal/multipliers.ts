@@ -54,6 +54,11 @@ function scaleSigma({ ctx, point, state }: Run): number {
   );
 }
 
+/** Doubles σ from the next update on. */
+export function sharpen({ state: { progress } }: Run): void {
+  progress.sharpness = Math.min(schedule.maxSharpness, 2 * progress.sharpness);
+}
+
 /** Moves the multipliers if Newton's method gains little beside the rows' gaps, which only they can close. */
 function* advance(run: Run): TaskSteps<boolean> {
   const { ctx, point, state } = run;
@@ -65,8 +70,7 @@ function* advance(run: Run): TaskSteps<boolean> {
     (progress.step > 0.3 || progress.step === 0);
   if (!isSolved || point.rowGaps <= 0.7 * getTarget(run, point.objective)) return false;
   yield* storeMultipliers(ctx, describeLoss(run));
-  if (progress.inner <= schedule.easyIterations)
-    progress.sharpness = Math.min(schedule.maxSharpness, 2 * progress.sharpness);
+  if (progress.inner <= schedule.easyIterations) sharpen(run);
   // A little slack keeps the rows at a kink on its flat side, even after the weights are rounded.
   const affordable = (0.3 * getTarget(run, Math.abs(point.value))) / point.mass || 0;
   progress.slack = Math.min((hasClassLabels(kind) ? 1 : parameter) / 100, affordable);

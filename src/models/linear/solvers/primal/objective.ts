@@ -90,11 +90,12 @@ function evaluateScores(
   callKernel(ctx, classes > 1 ? 'loss_evaluate_classes' : 'loss_evaluate', operands, chunk);
 }
 
+/** With a `step`, the scores are not computed: they lie at that fraction of the way from the previous to the latest ones. */
 function evaluateRows(
   ctx: Worker,
   rows: Rows,
   { d, input, terms }: RowVectors,
-  loss: LossArguments,
+  { step, ...loss }: LossArguments & { readonly step?: number },
 ) {
   const { arena, kernels, shape } = ctx;
   const { width } = shape;
@@ -105,7 +106,12 @@ function evaluateRows(
   rows.scan((chunk) => {
     const { count, directory } = chunk;
     const { scores, previous, curvature, multipliers } = locateRow(ctx, rows, chunk.row);
-    callKernel(ctx, 'rows_multiply', { d, width, V: input, Z }, chunk);
+    if (step === undefined) callKernel(ctx, 'rows_multiply', { d, width, V: input, Z }, chunk);
+    else {
+      arena.copy(Z, previous, count * width * 8);
+      kernels.f64_axpy(count * width, -1, previous, scores);
+      kernels.f64_axpy(count * width, step, scores, Z);
+    }
     evaluateScores(ctx, chunk, loss, { Z, H: curvature, multipliers });
     if (terms.length === 0) return;
     const thinning = { width, spacing, ridge, carry, H: curvature, sums };
@@ -126,6 +132,17 @@ const sumGradient = vectors.rowTask(
   evaluateRows,
 );
 
+/** Makes the latest scores the previous ones, and those after a whole step along `search` the latest. */
+export const aimScores = vectors.rowTask('aim', { reads: 'search' }, (ctx, rows, { d, input }) => {
+  const [{ width }, { Z }] = [ctx.shape, getMemory(ctx)];
+  rows.scan((chunk) => {
+    const { scores, previous } = locateRow(ctx, rows, chunk.row);
+    callKernel(ctx, 'rows_multiply', { d, width, V: input, Z }, chunk);
+    ctx.arena.copy(previous, scores, chunk.count * width * 8);
+    ctx.kernels.f64_axpy(chunk.count * width, 1, Z, scores);
+  });
+});
+
 const addPenalty = vectors.reduce(
   'penalty',
   ({ kernels }, { cells, weights, gradient }, { l1, l2 }: ReturnType<typeof getPenalty>) => {
@@ -137,10 +154,15 @@ const addPenalty = vectors.reduce(
   },
 );
 
-/** Updates `run.point` and the rows' curvatures; on request also `gradient`, which includes the L2 penalty. */
-export function* evaluate(run: Run, what: 'gradient' | 'value' = 'gradient'): TaskSteps<void> {
-  const { ctx } = run;
-  const { sums } = yield* (what === 'gradient' ? sumGradient : sumLoss)(ctx, describeLoss(run));
+/**
+ * Updates `run.point` and the rows' curvatures; unless `what` is 'value', also `gradient`, which includes the L2 penalty.
+ * A `step` says how far the weights have moved along the line of `aimScores`.
+ */
+export function* evaluate(run: Run, what?: 'value' | { readonly step: number }): TaskSteps<void> {
+  const [{ ctx }, loss] = [run, describeLoss(run)];
+  const { sums } = yield* what === 'value'
+    ? sumLoss(ctx, loss)
+    : sumGradient(ctx, { ...loss, ...what });
   const rows = Object.fromEntries(lossSumNames.map((name, i) => [name, sums[i]])) as LossSums;
   const { penalty } = yield* addPenalty(ctx, getPenalty(run));
   if (!ctx.options.fitIntercept) vectors.intercepts(ctx, 'gradient').fill(0);

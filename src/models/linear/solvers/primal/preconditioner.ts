@@ -1,5 +1,5 @@
 // The preconditioner of conjugate gradients: centred features (assembly/primal/features.ts), divided by the Hessian's
-// diagonal or solved with its factor (direct.ts).
+// diagonal, or solved with its factor (direct.ts) or with a low-rank approximation (low-rank.ts).
 import { callKernel } from '../../../core/solver/buffers.ts';
 import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { copy } from '../../../core/solver/vectors.ts';
@@ -7,6 +7,7 @@ import { isPiecewiseLinear } from '../problem.ts';
 import { deflate, sumFields } from './deflation.ts';
 import { planFactor } from './direct.ts';
 import { vectors } from './layout.ts';
+import { planLowRank } from './low-rank.ts';
 import { evaluate, sumMoments } from './objective.ts';
 import { getPenalty, type Field, type Run } from './state.ts';
 
@@ -69,6 +70,7 @@ export function* updateDiagonal(run: Run): TaskSteps<void> {
   yield* sumMoments(run);
   centreMoments(run.ctx, invertIntercepts(run));
   progress.floor = yield* chooseFloor(run);
+  run.solveLowRank = yield* planLowRank(run);
   progress.preconditioner = 'diagonal';
 }
 
@@ -140,12 +142,16 @@ export function* centreGradient({ ctx }: Run): TaskSteps<number> {
   return (yield* divide(ctx, { from: 'gradient', bias })).squares;
 }
 
-function* divideByFactor(run: Run, bias: readonly number[]): ReturnType<typeof divide> {
+function* divideByFactor(
+  run: Run,
+  bias: readonly number[],
+  solve: (x: Float64Array) => void,
+): ReturnType<typeof divide> {
   const { ctx } = run;
   const shard = vectors.view(ctx);
   const { cells, residual, product: z, means, results } = shard;
   const { squares } = yield* divide(ctx, { from: 'residual', bias });
-  run.solveFactor!(z);
+  solve(z);
   callKernel(ctx, 'outputs_dot', { x: z, y: means, sums: results.fill(0) }, shard);
   const product = ctx.kernels.f64_dot(cells, residual.byteOffset, z.byteOffset);
   return {
@@ -161,8 +167,9 @@ export function* precondition(run: Run): TaskSteps<Readonly<Record<'rho' | 'squa
   const { ctx, fields } = run;
   const { preconditioner, floor } = run.state.progress;
   const bias = Array.from(vectors.intercepts(ctx, 'residual'));
-  const { squares, product, shifts, fieldSums } = yield* preconditioner === 'factor'
-    ? divideByFactor(run, bias)
+  const solve = preconditioner === 'factor' ? run.solveFactor : run.solveLowRank;
+  const { squares, product, shifts, fieldSums } = yield* solve
+    ? divideByFactor(run, bias, solve)
     : divide(ctx, { from: 'residual', bias, by: { ridge: getPenalty(run).l2, floor, fields } });
   const steps = invertIntercepts(run).map((inverse, k) => inverse * bias[k]! - shifts[k]!);
   vectors.intercepts(ctx, 'product').set(steps);

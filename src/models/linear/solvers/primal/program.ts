@@ -2,6 +2,7 @@
 // the result.
 //
 //   certificate.ts ─▶ newton.ts, or proximal.ts with L1 ─▶ line-search.ts ─▶ multipliers.ts, for hinge-like losses
+//                  └▶ descent.ts, for those on large dense rows ─────────────┘
 //
 // The values of λ on a path, and the classes of one-vs-rest, are solved one after the other.
 import { upTo } from '../../../../base/lists.ts';
@@ -18,6 +19,7 @@ import {
   scanGradient,
   type Certificate,
 } from './certificate.ts';
+import { descend, shouldDescend } from './descent.ts';
 import { findFields } from './fields.ts';
 import { results, savedVectors, solutionRecords, solver, vectors, type Driver } from './layout.ts';
 import { backtrack, roundingError, searchLine } from './line-search.ts';
@@ -94,9 +96,10 @@ function* begin(run: Run): TaskSteps<void> {
   yield* startProblem(run);
 }
 
-function* takeStep(run: Run, certificate: Certificate): TaskSteps<void> {
-  const { ctx, state, point } = run;
-  const { progress } = state;
+/** Returns the length of the step. */
+function* takeNewtonStep(run: Run, certificate: Certificate): TaskSteps<number> {
+  const { ctx } = run;
+  const { progress } = run.state;
   const predicted = ctx.shape.hasL1
     ? yield* computeProximalDirection(run)
     : yield* computeNewtonDirection(run, certificate);
@@ -106,9 +109,14 @@ function* takeStep(run: Run, certificate: Certificate): TaskSteps<void> {
     progress.sigma = Math.min(1, Math.max(1e-6, progress.sigma * (hasOvershot ? 4 : 0.4)));
   }
   progress.spacing = chooseSpacing(run);
-  progress.step = yield* typeof predicted === 'number'
-    ? backtrack(run, predicted)
-    : searchLine(run);
+  return yield* typeof predicted === 'number' ? backtrack(run, predicted) : searchLine(run);
+}
+
+function* takeStep(run: Run, certificate: Certificate): TaskSteps<void> {
+  const { ctx, state, point } = run;
+  const { progress } = state;
+  const hasSettled = shouldDescend(run) ? yield* descend(run) : undefined;
+  progress.step = hasSettled === undefined ? yield* takeNewtonStep(run, certificate) : 1;
   progress.decrease = Math.max(0, point.value - run.point.value);
   // On nearly equal columns, the gap of an L1 penalty can stay open long after the objective has settled.
   const negligible = Math.max(
@@ -124,6 +132,8 @@ function* takeStep(run: Run, certificate: Certificate): TaskSteps<void> {
   const isStuck = isIdle || progress.step === 0;
   if (isStuck) progress.precision = 'f64';
   if (isStuck || isSmoothed(run)) progress.preconditioner = 'none';
+  // Nothing is left to gain with these multipliers.
+  if (hasSettled) progress.decrease = 0;
   progress.iterations += 1;
   progress.inner += 1;
   // One-vs-rest reports the most iterations of any class, which is what --max-iter limits.
@@ -134,14 +144,18 @@ function* takeStep(run: Run, certificate: Certificate): TaskSteps<void> {
 /** Rounds the weights and records their result. Returns false if they need more iterations after all. */
 function* finishProblem(run: Run, { gap }: Certificate, isFinal: boolean): TaskSteps<boolean> {
   const { ctx, state } = run;
-  const lowerBound = run.point.objective - gap;
+  const unrounded = run.point.objective;
   const nonzeros = yield* roundWeights(run);
   yield* evaluate(run, 'value');
   const { objective } = run.point;
-  const bound = isExactFit(run) ? objective : lowerBound;
+  const bound = isExactFit(run) ? objective : unrounded - gap;
+  const allowed = getAllowedGap(run, objective);
+  // Rounding moves the rows off their kinks, however well these are met.
+  const isFutile = isSmoothed(run) && objective - unrounded > allowed;
   if (
     !isFinal &&
-    objective - bound > getAllowedGap(run, objective) &&
+    !isFutile &&
+    objective - bound > allowed &&
     state.progress.retries++ < maxRetries
   ) {
     yield* evaluate(run);

@@ -107,6 +107,9 @@ export type Run = {
   point: Point;
   /** Multiplies the features of a whole vector by the inverse of the factorized Hessian. */
   solveFactor?: (x: Float64Array) => void;
+  /** The same for the preconditioner of low-rank.ts, where it replaces the diagonal; and whether its L is computed. */
+  solveLowRank?: ((x: Float64Array) => void) | undefined;
+  hasLowRank?: boolean;
 };
 
 /** Index of the current one-vs-rest class; 0 for a single problem. */
