@@ -22,7 +22,7 @@ const SPAN: i32 = 128;
 /** Rows that are listed at a time. */
 const WINDOW_ROWS: usize = 1024;
 /** Its multiples, modulo 2³², spread evenly over any regular subset of the rows. */
-const GOLDEN_RATIO: u32 = 0x9e3779b9;
+@binding const GOLDEN_RATIO: u32 = 0x9e3779b9;
 
 /** The rows and centres of a search. A row's position is 4 · its index. */
 @unmanaged
@@ -341,6 +341,33 @@ export function kmeans_assign_dense(
   }
 }
 
+/** Lowers four leads. Returns lanes of ones for those that are not used up. */
+// @ts-ignore: decorator
+@inline
+function lowerLeads(decays: v128, leads: usize): v128 {
+  const left = f32x4.sub(v128.load(leads), decays);
+  v128.store(leads, left);
+  return f32x4.gt(left, f32x4.splat(0));
+}
+
+/** Lowers the leads at the positions [at, last), and lists those that are used up. Returns the end of the list. */
+function listDueRows(decay: f32, lead: usize, at: usize, last: usize, list: usize): usize {
+  for (const decays = f32x4.splat(decay); at + 64 <= last; at += 64) {
+    const low = i16x8.narrow_i32x4_s(lowerLeads(decays, lead + at), lowerLeads(decays, lead + at + 16));
+    const high = i16x8.narrow_i32x4_s(lowerLeads(decays, lead + at + 32), lowerLeads(decays, lead + at + 48));
+    for (let due = i8x16.bitmask(i8x16.narrow_i16x8_s(low, high)) ^ 0xffff; due; due &= due - 1, list += 4) {
+      store<usize>(list, at + (<usize>ctz(due) << 2));
+    }
+  }
+  for (; at < last; at += 4) {
+    const left = load<f32>(lead + at) - decay;
+    store<f32>(lead + at, left);
+    store<usize>(list, at);
+    list += <usize>!(left > 0) << 2;
+  }
+  return list;
+}
+
 /**
  * Lowers each row's `lead` by `decay`, and searches those that have none left. `sums` gets the changes by the rows that
  * move: of the inertia, and of each centre's sums. One more f64 gets the weight of these rows. `near` becomes invalid.
@@ -353,14 +380,9 @@ export function kmeans_reassign_dense(
   const window = WINDOW_ROWS << 2, moved = sums + (<usize>(1 + K * (d + 1)) << 3);
   search.isExact = 0;
   for (let next: usize = 0; next < end; ) {
-    let list = search.list;
-    for (const last = min(end, next + window); next < last; next += 4) {
-      const left = load<f32>(lead + next) - decay;
-      store<f32>(lead + next, left);
-      store<usize>(list, next);
-      store<i32>(list + window, load<i32>(nearest + next));
-      list += <usize>!(left > 0) << 2;
-    }
+    const last = min(end, next + window), list = listDueRows(decay, lead, next, last, search.list);
+    next = last;
+    for (let due = search.list; due < list; due += 4) store<i32>(due + window, load<i32>(nearest + load<usize>(due)));
     searchRows(search, list);
     for (let due = search.list; due < list; due += 4) {
       const at = load<usize>(due), former = due + window;

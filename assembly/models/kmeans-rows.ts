@@ -36,8 +36,8 @@ function locateValues(storage: i32, d: i32, scale: f32, entry: usize, scratch: u
 
 // @ts-ignore: decorator
 @inline
-function addTerm(sums: v128, x: v128, c: v128, s: v128): v128 {
-  const term = f32x4.mul(f32x4.sub(x, c), s);
+function addTerm(sums: v128, x: v128, c: v128, s: v128, isScaled: bool = true): v128 {
+  const term = isScaled ? f32x4.mul(f32x4.sub(x, c), s) : f32x4.sub(x, c);
   return f32x4.add(sums, f32x4.mul(term, term));
 }
 
@@ -62,23 +62,23 @@ function sumLanes(rowBytes: usize, s: usize, x: usize, c: usize): v128 {
   return f32x4.add(low, high);
 }
 
-/** ‖s (x − c)‖² of the four rows p, q, r and t. */
+/** ‖s (x − c)‖² of the four rows p, q, r and t. Unless `isScaled`, a constant, all scales are 1. */
 // @ts-ignore: decorator
 @inline
-function measureRows4(rowBytes: usize, s: usize, c: usize, p: usize, q: usize, r: usize, t: usize): v128 {
+function measureRows4(isScaled: bool, rowBytes: usize, s: usize, c: usize, p: usize, q: usize, r: usize, t: usize): v128 {
   let p0 = f32x4.splat(0), p1 = p0, q0 = p0, q1 = p0, r0 = p0, r1 = p0, t0 = p0, t1 = p0, at: usize = 0;
   for (const end = rowBytes & -32; at < end; at += 32) {
     let centre = v128.load(c + at), scales = v128.load(s + at);
-    p0 = addTerm(p0, v128.load(p + at), centre, scales);
-    q0 = addTerm(q0, v128.load(q + at), centre, scales);
-    r0 = addTerm(r0, v128.load(r + at), centre, scales);
-    t0 = addTerm(t0, v128.load(t + at), centre, scales);
+    p0 = addTerm(p0, v128.load(p + at), centre, scales, isScaled);
+    q0 = addTerm(q0, v128.load(q + at), centre, scales, isScaled);
+    r0 = addTerm(r0, v128.load(r + at), centre, scales, isScaled);
+    t0 = addTerm(t0, v128.load(t + at), centre, scales, isScaled);
     centre = v128.load(c + at, 16);
     scales = v128.load(s + at, 16);
-    p1 = addTerm(p1, v128.load(p + at, 16), centre, scales);
-    q1 = addTerm(q1, v128.load(q + at, 16), centre, scales);
-    r1 = addTerm(r1, v128.load(r + at, 16), centre, scales);
-    t1 = addTerm(t1, v128.load(t + at, 16), centre, scales);
+    p1 = addTerm(p1, v128.load(p + at, 16), centre, scales, isScaled);
+    q1 = addTerm(q1, v128.load(q + at, 16), centre, scales, isScaled);
+    r1 = addTerm(r1, v128.load(r + at, 16), centre, scales, isScaled);
+    t1 = addTerm(t1, v128.load(t + at, 16), centre, scales, isScaled);
   }
   if (at < rowBytes) {
     const centre = v128.load(c + at), scales = v128.load(s + at);
@@ -119,6 +119,12 @@ function scatter4(values: v128, base: usize, a: usize, b: usize, c: usize, d: us
   v128.store32_lane(base + d, values, 3);
 }
 
+function hasScales(bytes: usize, s: usize): bool {
+  let others = i32x4.splat(0);
+  for (const end = s + bytes; s < end; s += 16) others = v128.or(others, f32x4.ne(v128.load(s), f32x4.splat(1)));
+  return v128.any_true(others);
+}
+
 /**
  * Compares the rows in [list, end), given as 4 · index, with all K centres, which s follows. `lead` gets the squared
  * distance to the second nearest, minus `near`. scratch: four padded rows.
@@ -127,7 +133,8 @@ export function kmeans_compare(
   storage: i32, list: usize, end: usize, directory: usize, d: i32, scale: f32, K: i32, centres: usize, first: i32,
   near: usize, lead: usize, nearest: usize, scratch: usize,
 ): void {
-  const stride = quantizedBytes(d) << 1, s = centres + <usize>K * stride, last = end - 4;
+  const stride = quantizedBytes(d) << 1, s = centres + <usize>K * stride, last = end - 4, rowBytes = <usize>d << 2;
+  const isScaled = list < end && hasScales(rowBytes & -32, s);
   for (; list < end; list += 16) {
     const a = load<usize>(list), b = load<usize>(min(list + 4, last));
     const c = load<usize>(min(list + 8, last)), e = load<usize>(min(list + 12, last));
@@ -141,7 +148,7 @@ export function kmeans_compare(
       best = gather4(nearest, a, b, c, e);
     }
     for (let centre = centres, index = max(first, 0); centre < s; centre += stride, index++) {
-      const distances = measureRows4(<usize>d << 2, s, centre, p, q, r, t);
+      const distances = isScaled ? measureRows4(true, rowBytes, s, centre, p, q, r, t) : measureRows4(false, rowBytes, s, centre, p, q, r, t);
       best = i32x4.max_s(best, v128.and(i32x4.splat(index), f32x4.lt(distances, least)));
       second = f32x4.pmin(second, f32x4.pmax(distances, least));
       least = f32x4.pmin(least, distances);
@@ -185,7 +192,7 @@ export function kmeans_measure(count: i32, d: i32, s: usize, rows: usize, point:
   padRow(STORAGE_F32, d, 1, s, scales);
   for (; count > 0; count -= 4, rows += rowBytes << 2, out += 32) {
     const q = min(rows + rowBytes, last), r = min(q + rowBytes, last);
-    const distances = measureRows4(rowBytes, scales, work, rows, q, r, min(r + rowBytes, last));
+    const distances = measureRows4(true, rowBytes, scales, work, rows, q, r, min(r + rowBytes, last));
     v128.store(out, low64(distances));
     v128.store(out, high64(distances), 16);
   }

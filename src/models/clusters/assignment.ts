@@ -2,6 +2,7 @@
 // assembly/models/kmeans-dense.ts, and rows with few nonzero values by assembly/models/kmeans.ts. The latter keeps a lower
 // bound for each row between passes, which skips distances, and never changes an assignment.
 import type { Samples } from '../../engine/dataset/dataset.ts';
+import { storageCode } from '../../engine/dataset/rows/row-index.ts';
 import { align } from '../../engine/memory/address.ts';
 import { sumPartitions } from '../../engine/program/partition-sums.ts';
 import type { Setup } from '../../engine/program/program.ts';
@@ -10,6 +11,7 @@ import { callKernel, f32, f64, i32, u8, viewRecord } from '../core/solver/buffer
 import type { RowMasses } from '../core/solver/draw-rows.ts';
 import { selectBatch, type Batch } from '../core/solver/partition.ts';
 import { defineState, Solver, type TaskSteps } from '../core/solver/solver.ts';
+import { openSample, planSample } from './spilled-sample.ts';
 import { sumCluster } from './sparse-sums.ts';
 import {
   assignWorkBytes,
@@ -93,12 +95,19 @@ const assignmentWorkBytes = ({ columns, isDense }: AssignmentShape, centres: num
 /** Rounds of k-means‖. */
 export const seedingRounds = 5;
 
-function computeShape({ data, options }: Setup<LloydOptions> & { readonly data: Samples }) {
+function computeShape({
+  data,
+  options,
+  partitions,
+}: Setup<LloydOptions> & { readonly data: Samples }) {
   const { nClusters, init, addresses, maxIter } = options;
   const plan = planAssignment(data, options);
   const draws = init === 'parallel' ? seedingRounds * Math.ceil(nClusters / 2) : 2 * nClusters;
+  const keepsSample = plan.isDense && data.spill !== undefined && addresses.centres === 0;
   return {
     ...plan,
+    partitions,
+    kept: keepsSample ? planSample(data, partitions) : undefined,
     nClusters,
     /** Number of rows that are drawn as candidates for the centres, or as replacements for empty ones. */
     drawn: addresses.centres === 0 ? draws : maxIter === 0 ? 0 : Math.ceil(nClusters / 2),
@@ -128,9 +137,14 @@ export const solver = new Solver({
       // The sums of all mini-batches so far; without them, those of the last pass.
       counted: f64(cells),
       results: f64(3 + nClusters),
+      // 1 if `nearest` belongs to `best`.
+      isAssigned: i32(1),
     };
   },
-  local: ({ drawn, columns }) => ({ candidates: f32(drawn * columns) }),
+  local: ({ drawn, columns, kept, partitions }) => ({
+    candidates: f32(drawn * columns),
+    sample: u8(partitions * (kept?.bytes ?? 0)),
+  }),
   perRow: ({ isDense, cachedBytes }) => ({
     norms: f64(1),
     near: f32(1),
@@ -180,6 +194,29 @@ const getScales = defineState(({ arena, options, shape }: typeof solver.Worker) 
   return { at: scales.every((scale) => scale === 1) ? 0 : at };
 });
 
+/** The rows of a sample, where they are on disk and a copy of them fits into memory. A full pass makes that copy. */
+function findKeptSample(
+  ctx: typeof solver.Worker,
+  rows: typeof solver.Partition,
+  args: AssignArgs,
+) {
+  const { arena, buffers, data, shape, work } = ctx;
+  if (shape.kept === undefined || args.sample === undefined) return undefined;
+  const at = buffers.sample.byteOffset + rows.index * shape.kept.bytes;
+  const sample = openSample(arena, shape.kept, at);
+  if (args.decay === undefined) sample.gather(rows, args.sample);
+  const kept = sample.read();
+  return (
+    kept && {
+      ...kept,
+      storage: storageCode[data.storage],
+      d: data.columns,
+      scale: data.scale,
+      work,
+    }
+  );
+}
+
 function searchRows(
   ctx: typeof solver.Worker,
   rows: typeof solver.Partition,
@@ -208,7 +245,9 @@ function searchRows(
   };
   const denseKernel = args.decay === undefined ? 'kmeans_assign_dense' : 'kmeans_reassign_dense';
   const kernel = ctx.shape.isDense ? denseKernel : 'kmeans_assign';
-  rows.scan((chunk) => callKernel(ctx, kernel, operands, chunk), selectBatch(rows, args));
+  const kept = findKeptSample(ctx, rows, args);
+  if (kept) callKernel(ctx, denseKernel, { ...operands, ...kept, cache: 0 });
+  else rows.scan((chunk) => callKernel(ctx, kernel, operands, chunk), selectBatch(rows, args));
 }
 
 const findNearest = solver.task(

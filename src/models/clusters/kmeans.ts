@@ -223,6 +223,15 @@ async function resolveClusters(session: Session, request: Request, resolver: Res
   return { optionSearch };
 }
 
+/** The clusters of the last pass, if they are the model's. An update may still blend its centres with the saved ones. */
+function copyAssignments(
+  { wantsAssignments, from, data }: ResolvedRequest,
+  { isAssigned, nearest }: Readonly<Record<'isAssigned' | 'nearest', Int32Array>>,
+) {
+  const isValid = wantsAssignments && from === undefined && isAssigned[0] === 1;
+  return isValid ? { assignments: nearest.slice(0, data.rows) } : {};
+}
+
 async function trainClusters(
   session: Session,
   request: ResolvedRequest,
@@ -276,6 +285,7 @@ async function trainClusters(
   }
   return {
     run: runResult,
+    ...(sizes.length === nClusters && copyAssignments(request, runResult.buffers)),
     facts: {
       nClusters: sizes.length,
       sizes,

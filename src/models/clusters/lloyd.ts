@@ -145,8 +145,10 @@ export const kmeansProgram = solver.program(['best', 'results'], function* (ctx)
       }
       // Mini-batches have moved the centres during the pass.
       if (parts > 1) inertia = yield* runFullPass(ctx, { inertia });
-      if (inertia < state.found[0]!)
-        state.found = [inertia, Math.min(pass, maxIter), state.fall, ...saveBest(ctx)];
+      const isBest = inertia < state.found[0]!;
+      // Mini-batches have shuffled the rows, and a run that is ended early may stop at an update.
+      ctx.buffers.isAssigned[0] = Number(isBest && batchSize === 0 && !ctx.ending);
+      if (isBest) state.found = [inertia, Math.min(pass, maxIter), state.fall, ...saveBest(ctx)];
       state.restart += 1;
       if (state.restart >= nInit || addresses.centres > 0 || ctx.ending) return true;
       moved = Infinity;

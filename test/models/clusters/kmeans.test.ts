@@ -328,4 +328,32 @@ test('kmeans: large data gives one model on any hosts, on disk, and after a chec
   assert.is((await trainOnSite(spilled, { threads: [2] }, () => ({}))).modelHash, done.modelHash);
 });
 
+test('kmeans: a sample that is kept in memory gives the model of a scan', async () => {
+  const path = join(folder, 'tall.csv');
+  const rows = drawRows(66_000, 7, 2).map((row, i) => [
+    ...row.map((x) => x.toFixed(2)),
+    1 + (i % 3),
+  ]);
+  writeFileSync(path, ['a,b,c,w', ...rows].join('\n'));
+  const line = `kmeans ${path} --n-clusters 9 --tol 1e-3 --sample-weight w`;
+  const train = async (more: string) =>
+    (await trainOnSite(parseTrainJob(line + more), { threads: [2] }, () => ({}))).modelHash;
+  assert.is(await train(` --spill ${join(folder, 'spill')}`), await train(''));
+});
+
+test('kmeans: labels are the predictions of the training rows', async () => {
+  const X = drawRows(600, 12, 3);
+  const repeated = X.map((_, i) => X[i % 3]!);
+  for (const [rows, options] of [
+    [X, {}],
+    [X, { maxIter: 2 }],
+    [X, { nInit: 8 }],
+    [X, { batchSize: 50 }],
+    [repeated, {}],
+  ] as const) {
+    const model = await new KMeans({ nClusters: 9, ...options }).fit(rows);
+    assert.equal(model.labels, await model.predict(rows), JSON.stringify(options));
+  }
+});
+
 test.run();

@@ -167,7 +167,7 @@ export async function trainInMemory(exits: ExitStack, resolved: ResolvedFit<Load
     { ...outcome, metrics: { ...outcome.metrics, ...chosen?.metrics } },
     { fit: params, options: request.options, read: { warnings: [], ...loaded.read, notes } },
   );
-  return { fitted, trained: outcome.trained };
+  return { fitted, trained: outcome.trained, assignments: outcome.assignments };
 }
 
 /** Both stages, for a source that adds nothing between or after them. */

@@ -122,14 +122,16 @@ function selectVariant(
   return { model: variant, options: withDefaults(variant.options, own) };
 }
 
-/** The cluster of each training row; undefined if rows were dropped, or would have to be read from disk again. */
+/** True if a model keeps the cluster of each training row: unless rows were dropped, or are on disk. */
+const hasAssignments = (model: Learner, { spill, rowNumbers }: Samples): boolean =>
+  model.clusters !== undefined && spill === undefined && rowNumbers === undefined;
+
 async function assignClusters(
   session: Session,
   model: Learner,
   trained: TrainedModel,
   data: Samples,
 ) {
-  if (data.spill !== undefined || data.rowNumbers !== undefined) return undefined;
   const assignments = new Int32Array(data.rows);
   const { weights: _, ...unweighted } = data;
   for (const [first, part] of iterateParts(session.host, unweighted)) {
@@ -172,6 +174,7 @@ async function prepareRows(resolved: ResolvedFit<LoadedInput>, call: FitCall) {
     options,
     ...(isIncremental && { isIncremental }),
     isDataDisposable: true as const,
+    ...(hasAssignments(model, data) && { wantsAssignments: true as const }),
   };
   const hasThreshold = (spec.threshold ?? spec.costs) !== undefined;
   const findThreshold = hasThreshold && prepareThreshold(rowSession, { model, request }, spec);
@@ -189,12 +192,14 @@ async function prepareRows(resolved: ResolvedFit<LoadedInput>, call: FitCall) {
 async function completeRows(
   session: Session,
   { model, data, findThreshold, history }: Awaited<ReturnType<typeof prepareRows>>,
-  { fitted, trained }: { readonly fitted: Fitted; readonly trained: TrainedModel },
+  { fitted, trained, assignments }: Awaited<ReturnType<typeof trainInMemory>>,
 ): Promise<Fitted> {
   return {
     ...fitted,
     code: model,
-    ...(model.clusters && { assignments: await assignClusters(session, model, trained, data) }),
+    ...(hasAssignments(model, data) && {
+      assignments: assignments ?? (await assignClusters(session, model, trained, data)),
+    }),
     ...(findThreshold && { facts: { ...fitted.facts, operatingPoint: await findThreshold() } }),
     // Each target has a run of its own.
     ...(data.targets === undefined && { history }),

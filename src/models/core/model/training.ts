@@ -140,6 +140,8 @@ export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = A
   readonly keepsScales?: true;
   /** Nothing reads the rows after the training, so a model that `consumesData` may keep them in place. */
   readonly isDataDisposable?: true;
+  /** The caller, on a single host, needs the cluster of each row. */
+  readonly wantsAssignments?: true;
   /** The rows are one of a series of batches, which together are the training set. */
   readonly isIncremental?: true;
 };
@@ -176,6 +178,8 @@ export type TrainOutcome = {
   readonly clocks: number;
   /** Number of epochs, iterations or boosting rounds. With early stopping, boosting gives its best round. */
   readonly nIter: number;
+  /** The cluster of each row, if the request wants it and the training has found it anyway. */
+  readonly assignments?: Int32Array;
   /** Number of reads for each staleness, in clocks. */
   readonly stalenessHistogram: readonly number[];
   /** The actual policy of the run, and its workers on this host. */

@@ -1,6 +1,7 @@
 // The build writes this file from assembly/models/kmeans-dense.ts.
 import { quantizedBytes } from '../linalg/quantized.ts';
 export const MAX_DIRECT_CENTRES = 8;
+export const GOLDEN_RATIO = 2654435769;
 export function cachedRowBytes(d: number): number {
   return 16 + quantizedBytes(d);
 }
