@@ -73,6 +73,7 @@ export { mixture_covariance, mixture_factor, mixture_conditioning } from './mode
 export { mixture_expect, mixture_read_lines, mixture_harden, mixture_sum_densities, mixture_add_moments } from './models/mixture';
 export { near_open_balls } from './models/near-ball';
 export { near_normalize, near_square_distances } from './models/near-metric';
+export { near_shorten, near_basis, near_count_doubtful } from './models/near-short';
 export { near_entries, near_search_sparse } from './models/near-sparse';
 export { near_search_tree } from './models/near-tree';
 export { near_scale, near_search, near_votes, near_shares } from './models/neighbours';

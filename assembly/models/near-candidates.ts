@@ -120,8 +120,35 @@ export function acceptCertainVoters(row: Candidates, ranked: i32, voters: i32): 
   }
 }
 
-/** Empties the buffer after its points were measured. */
-export function markMeasured(row: Candidates): void {
-  row.free = row.begin;
+/**
+ * Moves the entries with the least lower bounds, at least k of them, to the end, and returns their address. That is all
+ * entries if few would remain.
+ */
+export function putLikeliestLast(row: Candidates): usize {
+  const begin = row.begin, end = row.free, wanted = <usize>(row.k + 7 & -8);
+  if (end - begin <= wanted + 8 << 3) return begin;
+  let low = <f32>Infinity, high = -low;
+  for (let at = begin; at < end; at += 8) low = min(low, load<f32>(at)), high = max(high, load<f32>(at));
+  if (!(high - low < Infinity)) return begin;
+  for (let step = 0; step < 6; step++) {
+    const middle = low + (high - low) / 2;
+    let count: usize = 0;
+    for (let at = begin; at < end; at += 8) count += <usize>(load<f32>(at) <= middle);
+    if (count < wanted) low = middle;
+    else high = middle;
+  }
+  let from = end;
+  for (let at = end - 8; at >= begin; at -= 8) {
+    if (load<f32>(at) > high) continue;
+    const entry = load<u64>(at);
+    store<u64>(at, load<u64>(from -= 8));
+    store<u64>(from, entry);
+  }
+  return from;
+}
+
+/** Drops the entries from the address `from` on, after their points were measured. */
+export function markMeasured(row: Candidates, from: usize): void {
+  row.free = from;
   row.limit = min(row.limit, worstDistance(row.list, row.k));
 }

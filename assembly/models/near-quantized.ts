@@ -6,13 +6,15 @@
 // (near-candidates.ts), whose distances are then computed, so the search is exact.
 // The margins grow with the norms, so rows and points are first centred on a typical point. Bytes are the faster
 // products, but have wider margins: they give way to 16 bits once their further candidates cost more than they save.
+// Where rows and points have short vectors (near-short.ts), these are multiplied in their place, with further margins.
 import { ByteTerms, BYTE_TERMS_BYTES, hasByteProducts, multiplyBytePanels, PANEL_OFFSET, quantizeToBytes } from '../linalg/bytes';
 import {
-  clearPadding, multiplyPanels, paddedNorm, quantizationError, quantizationStep, quantize, quantizedBytes,
+  multiplyPanels, paddedNorm, quantizationError, quantizationStep, quantize, quantizedBytes,
   storeInPanels, sumError, padToPanels,
 } from '../linalg/quantized';
-import { addCandidate, Candidates, locateCandidates, markMeasured } from './near-candidates';
+import { addCandidate, Candidates, locateCandidates, markMeasured, pruneCandidates, putLikeliestLast } from './near-candidates';
 import { addSquare, insertNeighbour, isBall, isFinished, isRuledOut } from './near-distance';
+import { SHORT_BYTES, SHORT_VALUES, ShortBasis, subtractCentre } from './near-short';
 
 /** Writes the mean of four medians of three points, column by column. Unlike a plain mean, it is not moved by one outlier. */
 function writeCentre(d: i32, count: i32, points: usize, to: usize): void {
@@ -27,17 +29,6 @@ function writeCentre(d: i32, count: i32, points: usize, to: usize): void {
   }
 }
 
-/** Writes x − centre as a padded vector, and returns its squared norm. */
-function subtractCentre(d: i32, x: usize, centre: usize, to: usize): f32 {
-  let j: usize = 0;
-  for (const end = <usize>(d & -4) << 2; j < end; j += 16) {
-    v128.store(to + j, f32x4.sub(v128.load(x + j), v128.load(centre + j)));
-  }
-  for (; j < <usize>d << 2; j += 4) store<f32>(to + j, load<f32>(x + j) - load<f32>(centre + j));
-  clearPadding(d, to);
-  return paddedNorm(quantizedBytes(d), to);
-}
-
 /** Adds the squared differences of four columns to the sums of four points, column by column. */
 // @ts-ignore: decorator
 @inline
@@ -49,10 +40,10 @@ function addColumns(sums: v128, x: v128, p: usize, q: usize, r: usize, s: usize)
   return addSquare(addSquare(half, v128.shuffle<f32>(highAC, highBD, 0, 4, 1, 5)), v128.shuffle<f32>(highAC, highBD, 2, 6, 3, 7));
 }
 
-/** Moves the candidates of row x to its list, by their exact distances. Eight are measured at a time. */
-export function measureCandidates(d: i32, x: usize, points: usize, row: Candidates): void {
+/** Moves the candidates of row x from the address `from` on to its list, by their exact distances. Eight are measured at a time. */
+function measureLast(d: i32, x: usize, points: usize, row: Candidates, from: usize): void {
   const rowBytes = <usize>d << 2, body = rowBytes & -16, last = row.free - 8;
-  for (let at = row.begin; at <= last; ) {
+  for (let at = from; at <= last; ) {
     const p = points + load<usize>(at, 4) * rowBytes, q = points + load<usize>(min(at + 8, last), 4) * rowBytes;
     const r = points + load<usize>(min(at + 16, last), 4) * rowBytes, s = points + load<usize>(min(at + 24, last), 4) * rowBytes;
     const t = points + load<usize>(min(at + 32, last), 4) * rowBytes, u = points + load<usize>(min(at + 40, last), 4) * rowBytes;
@@ -74,7 +65,15 @@ export function measureCandidates(d: i32, x: usize, points: usize, row: Candidat
       high = v128.shuffle<f32>(high, high, 1, 2, 3, 0);
     }
   }
-  markMeasured(row);
+  markMeasured(row, from);
+}
+
+/** Measures candidates until at most `keptBytes` of them are left. The likeliest come first, and may rule out the others. */
+export function measureCandidates(d: i32, x: usize, points: usize, row: Candidates, keptBytes: usize): void {
+  while (row.free - row.begin > keptBytes) {
+    measureLast(d, x, points, row, isBall(row.list, row.k) ? row.begin : putLikeliestLast(row));
+    pruneCandidates(row);
+  }
 }
 
 /** Points that are quantized at a time, and the bytes of the rows' panels that they then meet in the first-level cache. */
@@ -88,7 +87,12 @@ const TERMS_BYTES: usize = 64;
 /** A search among some points. The rows' arrays are `width` bytes long. */
 @unmanaged
 class Scan {
+  /** The vectors that are multiplied: `rows` and `points` themselves, with a slip of 0, or their short vectors. */
   d: i32;
+  rowVectors: usize;
+  pointVectors: usize;
+  slip: f32;
+  columns: i32;
   k: i32;
   /** Number of rows that need more points, and their indices. */
   count: i32;
@@ -112,12 +116,13 @@ class Scan {
   vectors: usize;
   terms: usize;
 }
-const SCAN_BYTES: usize = 80;
+const SCAN_BYTES: usize = 96;
 
 /** Quantizes x − centre. Writes its step, its margin and its norm minus the margin to `terms`, `stride` bytes apart. */
 function quantizeCentred(scan: Scan, isRow: bool, x: usize, to: usize, terms: usize, stride: usize): void {
   const bytes = quantizedBytes(scan.d), centred = scan.centre + 2 * bytes, own = changetype<ByteTerms>(centred + 2 * bytes);
-  const norm = subtractCentre(scan.d, x, scan.centre, centred);
+  subtractCentre(scan.d, x, scan.centre, centred);
+  const norm = paddedNorm(bytes, centred);
   // 2 a b ≤ a² / t + t b² for any t > 0, which splits the error of a product between its factors.
   let error = quantizationError(bytes);
   if (scan.usesBytes) {
@@ -126,7 +131,8 @@ function quantizeCentred(scan: Scan, isRow: bool, x: usize, to: usize, terms: us
     error = own.error * own.error / ownShare + own.length * own.length * otherShare;
   } else quantize(bytes, (own.step = quantizationStep(norm)), centred, to);
   // The first term covers the rounding of the norm, which has eight sums, of the centring, and of the bounds.
-  const margin: f32 = sumError((bytes >> 4) + 32) * norm + error * own.step * own.step;
+  let margin: f32 = sumError((bytes >> 4) + 32) * norm + error * own.step * own.step;
+  if (scan.slip > 0) margin += scan.slip * paddedNorm(bytes, x);
   store<f32>(terms, own.step);
   store<f32>(terms + stride, margin);
   store<f32>(terms + 2 * stride, norm - margin);
@@ -144,7 +150,7 @@ function distanceError(d: i32): f32 {
 @inline
 function writeLimit(scan: Scan, row: Candidates, at: usize): void {
   const norm = scan.steps + 2 * scan.width + at;
-  store<f32>(norm + scan.width, row.limit / (1 - distanceError(scan.d)) - load<f32>(norm));
+  store<f32>(norm + scan.width, row.limit / (1 - distanceError(scan.columns)) - load<f32>(norm));
 }
 
 /** Quantizes the rows as panels. */
@@ -157,7 +163,7 @@ function quantizeRows(scan: Scan, usesBytes: bool): void {
     store<f32>(scan.steps + 3 * width + at, -Infinity);
     if (i >= scan.count) continue;
     const index = load<usize>(scan.open + at);
-    quantizeCentred(scan, true, scan.rows + index * (<usize>d << 2), scan.vectors, scan.steps + at, width);
+    quantizeCentred(scan, true, scan.rowVectors + index * (<usize>d << 2), scan.vectors, scan.steps + at, width);
     storeInPanels(scan.usedBytes, scan.vectors, i, scan.panels);
     writeLimit(scan, locateCandidates(scan.candidates, scan.k, index), at);
   }
@@ -194,12 +200,19 @@ function listHits(width: usize, terms: usize, products: usize, steps: usize, lim
   return hits;
 }
 
+/** The last value of short vector i. */
+// @ts-ignore: decorator
+@inline
+function readRest(vectors: usize, i: usize): f32 {
+  return load<f32>(vectors + (i + 1) * SHORT_BYTES - 4);
+}
+
 /**
  * Adds those of the points [first, last), at most four, that the rows of a span may be near to. `from`, `span`: where
  * it lies in the rows' arrays. Returns the number of candidates that only their margins have let in.
  */
 function addHits(scan: Scan, from: usize, span: usize, first: i32, last: i32, terms: usize): i32 {
-  const d = scan.d, k = scan.k, width = scan.width, steps = scan.steps + from, error = distanceError(d);
+  const d = scan.columns, k = scan.k, width = scan.width, steps = scan.steps + from, error = distanceError(d);
   let doubtful = 0;
   for (let hit = scan.hits, end = listHits(span, terms, scan.products, steps, steps + 3 * width, hit); hit < end; hit += 8) {
     for (let mask = load<u32>(hit, 4); mask; mask &= mask - 1) {
@@ -210,9 +223,13 @@ function addHits(scan: Scan, from: usize, span: usize, first: i32, last: i32, te
       if (isRuledOut(row.list, k, point)) continue;
       const product = <f32>(load<i32>(scan.products + p * span + at) - load<i32>(term, 48)) * load<f32>(steps + at) * (2 * load<f32>(term));
       const lower = load<f32>(term, 32) - product + load<f32>(steps + 2 * width + at);
-      const margin = load<f32>(term, 16) + load<f32>(steps + width + at), rounding = error * (abs(lower) + 2 * margin);
-      doubtful += <i32>!(lower + 2 * margin < row.limit);
-      if (addCandidate(row, point, lower - rounding, 2 * (margin + rounding))) measureCandidates(d, scan.rows + i * (<usize>d << 2), scan.points, row);
+      let range: f32 = 2 * (load<f32>(term, 16) + load<f32>(steps + width + at));
+      if (scan.slip > 0) range += 4 * readRest(scan.rowVectors, i) * readRest(scan.pointVectors, point);
+      const rounding = error * (abs(lower) + range);
+      doubtful += <i32>!(lower + range < row.limit);
+      if (addCandidate(row, point, lower - rounding, range + 2 * rounding)) {
+        measureCandidates(d, scan.rows + i * (<usize>d << 2), scan.points, row, row.end - row.begin >> 1);
+      }
       writeLimit(scan, row, from + at);
     }
   }
@@ -223,7 +240,7 @@ function addHits(scan: Scan, from: usize, span: usize, first: i32, last: i32, te
 function scanBlock(scan: Scan, first: i32, last: i32): i32 {
   const bytes = quantizedBytes(scan.d), used = scan.usedBytes, size = <usize>(last - first + 3 & -4);
   for (let p: usize = 0; p < size; p++) {
-    const x = scan.points + <usize>min(first + <i32>p, last - 1) * (<usize>scan.d << 2);
+    const x = scan.pointVectors + <usize>min(first + <i32>p, last - 1) * (<usize>scan.d << 2);
     quantizeCentred(scan, false, x, scan.vectors + p * bytes, scan.terms + (p >> 2) * TERMS_BYTES + ((p & 3) << 2), 16);
   }
   let doubtful = 0;
@@ -245,7 +262,7 @@ function listOpenRows(count: i32, d: i32, rows: usize, points: usize, k: i32, ca
   for (let i: usize = 0; i < <usize>count; i++, rows += <usize>d << 2) {
     const row = locateCandidates(candidates, k, i);
     // Later points cannot rule out a ball's candidates, so waiting saves nothing.
-    if (isBall(row.list, k)) measureCandidates(d, rows, points, row);
+    if (isBall(row.list, k)) measureCandidates(d, rows, points, row, 0);
     if (!isFinished(row.list, k)) store<usize>(to + (<usize>(open++) << 2), i);
   }
   return open;
@@ -265,12 +282,18 @@ function countMeasureCost(d: i32): f32 {
   return 64 + <f32>4096 / <f32>d;
 }
 
-/** Adds points to the rows' candidates. work: `quantizedWorkBytes`. */
+/** Adds points to the rows' candidates. `basis`: that of the short vectors, or 0. work: `quantizedWorkBytes`. */
 export function findByQuantizedProducts(
   count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, candidates: usize, work: usize,
+  basis: usize, shortRows: usize, shortPoints: usize,
 ): void {
-  const scan = changetype<Scan>(work), bytes = quantizedBytes(d), width = <usize>padToPanels(count) << 2;
-  scan.d = d;
+  const scan = changetype<Scan>(work), values = basis ? SHORT_VALUES : d;
+  const bytes = quantizedBytes(values), width = <usize>padToPanels(count) << 2;
+  scan.d = values;
+  scan.rowVectors = basis ? shortRows : rows;
+  scan.pointVectors = basis ? shortPoints : points;
+  scan.slip = basis ? changetype<ShortBasis>(basis).slip : 0;
+  scan.columns = d;
   scan.k = k;
   scan.rows = rows;
   scan.points = points;
@@ -287,9 +310,9 @@ export function findByQuantizedProducts(
   scan.count = listOpenRows(count, d, rows, points, k, candidates, scan.open);
   scan.width = <usize>padToPanels(scan.count) << 2;
   if (first >= last || scan.count == 0) return;
-  writeCentre(d, last - first, points + <usize>first * (<usize>d << 2), scan.centre);
+  writeCentre(values, last - first, scan.pointVectors + <usize>first * (<usize>values << 2), scan.centre);
   // The first points meet wide limits, so many of them would be doubtful.
-  quantizeRows(scan, first > 0 && scan.count >= BLOCK_POINTS && hasByteProducts(d));
+  quantizeRows(scan, !basis && first > 0 && scan.count >= BLOCK_POINTS && hasByteProducts(d));
   for (let saving: f32 = 0; first < last; first += BLOCK_POINTS) {
     const doubtful = scanBlock(scan, first, min(last, first + BLOCK_POINTS));
     saving += <f32>(BLOCK_POINTS * scan.count) - <f32>doubtful * countMeasureCost(d);

@@ -33,22 +33,23 @@ function nearWorkBytes(count: i32, d: i32): usize {
  * the last one completes the rows' lists, which start filled with {infinity, −1}. own: for each row, the index (i32) of
  * a point to skip, or 0 to skip none. candidates: `candidateBytes` for each row. work: `nearWorkBytes`.
  * The entries [ranked, voters) of a list are the right points, but may be in any order and have approximate distances.
+ * `basis`: 0, or that of the short vectors of the rows and points (near-short.ts).
  */
 export function near_search(
   count: i32, d: i32, rows: usize, first: i32, last: i32, total: i32, points: usize, own: usize, k: i32, lists: usize,
-  candidates: usize, work: usize, ranked: i32, voters: i32,
+  candidates: usize, work: usize, ranked: i32, voters: i32, basis: usize, shortRows: usize, shortPoints: usize,
 ): void {
   if (first == 0) clearCandidates(count, k, lists, candidates);
-  if (d >= MIN_SPARSE_COLUMNS && areMostlyZeros(d, first, last, points)) {
+  if (!basis && d >= MIN_SPARSE_COLUMNS && areMostlyZeros(d, first, last, points)) {
     findBySparseProducts(count, d, rows, first, last, points, own, k, lists, work);
-  } else findByQuantizedProducts(count, d, rows, first, last, points, own, k, candidates, work);
+  } else findByQuantizedProducts(count, d, rows, first, last, points, own, k, candidates, work, basis, shortRows, shortPoints);
   if (last < total) return;
   for (let i: usize = 0; i < <usize>count; i++, rows += <usize>d << 2) {
     const row = locateCandidates(candidates, k, i);
     pruneCandidates(row);
     // Sorting an entry takes about k steps, and measuring it d.
     if (ranked < voters && k < d) acceptCertainVoters(row, ranked, voters);
-    measureCandidates(d, rows, points, row);
+    measureCandidates(d, rows, points, row, 0);
   }
 }
 

@@ -51,6 +51,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'hnsw-order': async () => (await import('./neighbours/hnsw/order.ts')).hnswOrder,
   'neighbours-find': async () => (await import('./neighbours/program.ts')).neighboursFind,
   'neighbours-query': async () => (await import('./neighbours/query-program.ts')).neighboursQuery,
+  'neighbours-shorten': async () => (await import('./neighbours/shorten.ts')).neighboursShorten,
   'neighbours-entries': async () => (await import('./neighbours/sparse-points.ts')).neighboursEntries,
   'net-score': async () => (await import('./nets/predict.ts')).netScore,
   'net-train': async () => (await import('./nets/program.ts')).netTrain,

@@ -5,6 +5,11 @@ import { createPrng } from '../../src/base/prng.ts';
 import { close, onEveryBuild, onEveryTile, type Lab } from '../helpers/lab.ts';
 import { candidateBytes } from '../../src/engine/memory/bindings/models/near-candidates.ts';
 import { nearWorkBytes } from '../../src/engine/memory/bindings/models/neighbours.ts';
+import {
+  basisWorkBytes,
+  SHORT_VALUES,
+  shortBasisBytes,
+} from '../../src/engine/memory/bindings/models/near-short.ts';
 import { sparseSearchWorkBytes } from '../../src/engine/memory/bindings/models/near-sparse.ts';
 import { treeWorkBytes } from '../../src/engine/memory/bindings/models/near-tree.ts';
 
@@ -12,14 +17,28 @@ type Search = Readonly<
   Record<'count' | 'd' | 'n' | 'k' | 'rows' | 'points' | 'own' | 'lists', number>
 >;
 
-/** Searches by products and by the tree, which must agree; each in two parts, as the program does. */
+/** The basis of the points, and the short vectors of the rows and of the points. */
+function shorten(lab: Lab, { count, d, n, rows, points }: Omit<Search, 'k' | 'own' | 'lists'>) {
+  const [basis, work] = [lab.output(shortBasisBytes(d)), lab.output(basisWorkBytes(d))];
+  lab.kernels.near_basis(n >> 1, d, points, 8 * d, basis, work);
+  const write = (length: number, from: number) => {
+    const out = lab.output(4 * length * SHORT_VALUES);
+    lab.kernels.near_shorten(length, d, from, 4 * d, basis, out, work);
+    return out;
+  };
+  return [basis, write(count, rows), write(n, points)] as const;
+}
+
+/** Searches by products, by short vectors and by the tree, which must agree; in two parts, as the program does. */
 function search(lab: Lab, { count, d, n, k, rows, points, own, lists }: Search): void {
   const unordered = lab.output(Int32Array.from(lab.i32(lists, 2 * count * k)));
+  const shortened = lab.output(Int32Array.from(lab.i32(lists, 2 * count * k)));
   const others = lab.output(Int32Array.from(lab.i32(lists, 2 * count * k)));
   const [candidates, work] = [
     lab.output(count * candidateBytes(k)),
-    lab.output(nearWorkBytes(count, d)),
+    lab.output(nearWorkBytes(count, Math.max(d, SHORT_VALUES))),
   ];
+  const long = [0, 0, 0] as const;
   for (const [first, last] of [[0, n >> 1] as const, [n >> 1, n] as const]) {
     const tree = lab.output(treeWorkBytes(count, d, last - first));
     lab.kernels.near_search(
@@ -37,13 +56,18 @@ function search(lab: Lab, { count, d, n, k, rows, points, own, lists }: Search):
       work,
       0,
       0,
+      ...long,
     );
     lab.kernels.near_search_tree(count, d, 0, rows, first, last, points, own, k, others, tree);
   }
   assert.equal([...lab.i32(others, 2 * count * k)], [...lab.i32(lists, 2 * count * k)]);
+  const short = n >= 2 * SHORT_VALUES ? shorten(lab, { count, d, n, rows, points }) : long;
+  const all = [count, d, rows, 0, n, n, points, own, k] as const;
+  lab.kernels.near_search(...all, shortened, candidates, work, 0, 0, ...short);
+  assert.equal([...lab.i32(shortened, 2 * count * k)], [...lab.i32(lists, 2 * count * k)]);
   // If only the nearest point is ranked, the same points vote.
   const scratch = [unordered, candidates, work] as const;
-  lab.kernels.near_search(count, d, rows, 0, n, n, points, own, k, ...scratch, 1, k - 1);
+  lab.kernels.near_search(...all, ...scratch, 1, k - 1, ...(count % 2 === 0 ? long : short));
   const summarize = (list: number) => [
     ...lab.i32(list, 2),
     ...lab
@@ -114,6 +138,47 @@ onEveryBuild('neighbours: finds the k nearest points and breaks ties by index', 
     }
   }
 });
+
+onEveryTile(
+  'neighbours: short vectors lose no neighbour, and rule out most points of few factors',
+  (lab) => {
+    const prng = createPrng(7);
+    const [count, n, d, k] = [5, 256, 261, 6];
+    const draw = (length: number) => Array.from({ length }, () => prng.uniform() - 0.5);
+    const factors = Array.from({ length: 5 }, () => draw(d));
+    // With little noise, the copies of a vector differ by less than the rounding of their short vectors.
+    for (const [noise, offset, most] of [
+      [0.1, 1000, 20],
+      [1e-5, 0, 20],
+      [100, 0, n],
+    ] as const) {
+      lab.reset();
+      const mixes = Array.from({ length: 25 }, () => draw(5));
+      const create = (length: number) =>
+        Float32Array.from({ length: length * d }, (_, i) =>
+          factors.reduce(
+            (sum, factor, f) => sum + factor[i % d]! * mixes[Math.floor(i / d) % 25]![f]!,
+            offset + noise * prng.uniform(),
+          ),
+        );
+      const sizes = { count, d, n, rows: lab.input(create(count)), points: lab.input(create(n)) };
+      const empty = Int32Array.from({ length: 2 * count * k }, (_, i) => (i % 2 ? -1 : 0x7f800000));
+      search(lab, { ...sizes, k, own: 0, lists: lab.output(empty) });
+      const [basis, shortRow, shortPoints] = shorten(lab, sizes);
+      const vectors = [sizes.rows, shortRow, sizes.points, 4 * d, shortPoints, basis] as const;
+      const doubtful = lab.kernels.near_count_doubtful(
+        n,
+        d,
+        k,
+        n,
+        ...vectors,
+        lab.output(4 * n + 8 * k),
+      );
+      lab.check(`noise ${noise}`);
+      assert.ok(doubtful >= most / 3 && doubtful <= most, `noise ${noise}: ${doubtful}`);
+    }
+  },
+);
 
 onEveryTile('neighbours: quantized search is exact for any feature offset and scale', (lab) => {
   const prng = createPrng(5);

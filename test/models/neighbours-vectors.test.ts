@@ -22,4 +22,31 @@ test('neighbours of an embedding column are those of its matrix, after a first b
   }
 });
 
+test('a batch that is searched by short vectors gets the neighbours of small batches', async () => {
+  const [random, columns, points, rows] = [createRandom(2, 0), 512, 2100, 2100];
+  const waves = upTo(6).map(() => random.normals(columns));
+  const data = new Float32Array((points + rows) * columns);
+  for (let at = 0; at < data.length; at += columns) {
+    const weights = random.normals(waves.length);
+    for (let j = 0; j < columns; j++)
+      data[at + j] = waves.reduce(
+        (sum, wave, f) => sum + wave[j]! * weights[f]!,
+        ((at * j) % 11) / 9,
+      );
+  }
+  const slice = (first: number, count: number) => ({
+    data: data.slice(first * columns, (first + count) * columns),
+    shape: [count, columns] as const,
+  });
+  const model = await new NearestNeighbors({ threads: 2, standardize: false }).fit(
+    slice(0, points),
+  );
+  const all = await model.kneighbors(slice(points, rows));
+  for (const first of [0, rows - 100]) {
+    const { indices, distances } = await model.kneighbors(slice(points + first, 100));
+    assert.equal(all.indices.slice(first, first + 100), indices);
+    assert.equal(all.distances.slice(first, first + 100), distances);
+  }
+});
+
 test.run();

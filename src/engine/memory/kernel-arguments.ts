@@ -196,6 +196,8 @@ export const kernelArguments = {
   near_open_balls: ['count', 'first', 'radius', 'minWeight', 'weights', 'parents', 'balls'],
   near_normalize: ['count', 'd', 'rows'],
   near_square_distances: ['count', 'metric', 'lists'],
+  near_shorten: ['count', 'd', 'rows', 'stride', 'basis', 'out', 'work'],
+  near_basis: ['count', 'd', 'points', 'stride', 'basis', 'work'],
   near_scale: ['count', 'd', 'centres', 'scales', 'rows'],
   pairs_nearest: ['count', 'choices', 'width', 'lists', 'Z', 'pairs'],
   batch_columns: ['count', 'directory', 'marks', 'list', 'positions', 'out'],

@@ -32,7 +32,7 @@ type FindOptions = PointSet & {
 };
 
 /** Number of points to find per row: k + 1, as the last one's distance scales the votes, but at least `kept`. */
-const listLength = ({ choices, kept }: Pick<FindOptions, 'choices' | 'kept'>): number =>
+export const listLength = ({ choices, kept }: Pick<FindOptions, 'choices' | 'kept'>): number =>
   Math.max((choices.at(-1) ?? 0) + 1, kept);
 
 const solver = new Solver({
@@ -41,7 +41,12 @@ const solver = new Solver({
     ...setup.options,
     rows: setup.data.rows,
     groups: countRowGroups(setup.data),
-    chunkRows: countChunkRows(setup.data, setup.options, listLength(setup.options)),
+    chunkRows: countChunkRows(
+      setup.data,
+      setup.options,
+      listLength(setup.options),
+      setup.partitions,
+    ),
   }),
   buffers: ({ rows, K, groups, choices, kept }) => ({
     // The sums of all groups of rows for the first choice of k, then those for the second, and so on.
@@ -55,7 +60,11 @@ type Worker = typeof solver.DirectWorker;
 
 const getState = defineState((ctx: Worker) => {
   const { arena, options, shape } = ctx;
-  const rows = Math.min(shape.chunkRows, shape.rows);
+  const rows = Math.min(
+    shape.chunkRows,
+    shape.rows,
+    groupRows * Math.ceil(shape.groups / ctx.partitions),
+  );
   return {
     ...createScanner(ctx, { rows, k: listLength(options) }),
     scores: arena.allocate(groupRows * (options.K + 2) * 4),

@@ -1,6 +1,7 @@
 // Compares a chunk of rows with all points (../core/parallel/points.ts), by the kernel that suits the points.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { candidateBytes } from '../../engine/memory/bindings/models/near-candidates.ts';
+import { SHORT_VALUES, shortenWorkBytes } from '../../engine/memory/bindings/models/near-short.ts';
 import { sparseSearchWorkBytes } from '../../engine/memory/bindings/models/near-sparse.ts';
 import { treeWorkBytes } from '../../engine/memory/bindings/models/near-tree.ts';
 import { nearWorkBytes } from '../../engine/memory/bindings/models/neighbours.ts';
@@ -20,7 +21,10 @@ const chunkEntries = 2 ** 19;
 /** Values of the points of one call, if a tree is used for more columns than it can prune. They stay in the cache. */
 const scannedValues = 2 ** 16;
 /** Points are quantized or indexed anew for each chunk of rows, so chunks are large. */
-const rowChunk = { maxRows: 2048, bytes: 2 ** 23 } as const;
+const rowChunk = { maxRows: 2048, bytes: 2 ** 23, hostBytes: 2 ** 26 } as const;
+
+/** Addresses of the points' short vectors and of their basis (shorten.ts). */
+export type ShortPoints = Readonly<Record<'basis' | 'shortPoints', number>>;
 
 export type PointSet = Scaling & {
   /** Address of the points' coordinates. */
@@ -29,6 +33,7 @@ export type PointSet = Scaling & {
   /** Number of points. */
   readonly count: number;
   readonly metric: SearchMetric;
+  readonly short?: ShortPoints | undefined;
 };
 
 type ScanContext = Pick<Context<PointSet>, 'arena' | 'kernels' | 'options'> & {
@@ -36,11 +41,17 @@ type ScanContext = Pick<Context<PointSet>, 'arena' | 'kernels' | 'options'> & {
   poll(): void;
 };
 
-/** Rows of a chunk, if each has a list of `k` entries. */
-export function countChunkRows({ columns: d }: Samples, { listed }: PointSet, k: number): number {
+/** Rows of a chunk, if each has a list of `k` entries. Fewer `threads` get more memory each. */
+export function countChunkRows(
+  { columns: d }: Samples,
+  { listed }: PointSet,
+  k: number,
+  threads = Infinity,
+): number {
+  const bytes = Math.max(rowChunk.bytes, rowChunk.hostBytes / threads);
   const denseBytes = d <= maxTreeColumns ? 4 * d : 6 * d + candidateBytes(k) / 2;
   const rowBytes = (listed ? 0 : denseBytes) + 8 * k;
-  const fitting = 2 ** Math.floor(Math.log2(rowChunk.bytes / rowBytes));
+  const fitting = 2 ** Math.floor(Math.log2(bytes / rowBytes));
   return Math.max(chunkRows, Math.min(rowChunk.maxRows, fitting));
 }
 
@@ -67,7 +78,8 @@ function planSearch({ arena, options, data }: ScanContext, { rows, k }: ListShap
     const bytes = { rows: rows * d * 4, candidates: 0, work: treeWorkBytes(rows, d, points) };
     return { kernel: 'near_search_tree', points, bytes } as const;
   }
-  const bytes = { rows: rows * d * 4, candidates: rows * candidates, work: nearWorkBytes(rows, d) };
+  const work = Math.max(nearWorkBytes(rows, d), options.short ? shortenWorkBytes(d) : 0);
+  const bytes = { rows: rows * d * 4, candidates: rows * candidates, work };
   return { kernel: 'near_search', points: chunkPoints.products, bytes } as const;
 }
 
@@ -86,13 +98,25 @@ export function createScanner(ctx: ScanContext, shape: ListShape) {
     candidates: arena.allocate(plan.bytes.candidates),
     work: arena.allocate(plan.bytes.work),
     lists: arena.allocate(shape.rows * 8 * shape.k),
+    shortRows: options.short ? arena.allocate(shape.rows * 4 * SHORT_VALUES) : 0,
   };
-  const { points, count: total, listed, scales } = options;
-  const fixed = { ...listed!, ...buffers, scales, points, k: shape.k };
+  const { points, count: total, listed, scales, short } = options;
+  const fixed = {
+    ...listed!,
+    ...buffers,
+    basis: 0,
+    shortPoints: 0,
+    ...short,
+    scales,
+    points,
+    k: shape.k,
+  };
   const metric = metricCodes[options.metric];
   function scan(chunk: Chunk, { last = total, own = 0, ranked = 0, voters = 0 }: Query): void {
     if (!listed) scaleRows(ctx, chunk, buffers.rows);
     const common = { ...chunk, ...fixed, total: last, metric, own, ranked, voters };
+    const [{ count, d }, { rows, shortRows, work }] = [chunk, buffers];
+    if (short) ctx.kernels.near_shorten(count, d, rows, 4 * d, short.basis, shortRows, work);
     for (let first = 0; first < last; first += plan.points) {
       ctx.poll();
       callKernel(ctx, plan.kernel, { first, last: Math.min(last, first + plan.points) }, common);

@@ -6,9 +6,10 @@ import type { ExtraColumn } from '../core/predict/predictions.ts';
 import { runPass } from '../core/train/pass.ts';
 import { countEntries } from '../core/train/run.ts';
 import { findTensor } from '../core/warm-start/axes.ts';
-import { neighboursFind } from './program.ts';
+import { listLength, neighboursFind } from './program.ts';
 import type { NearestPoints } from './ranks.ts';
 import type { PointSet } from './scan.ts';
+import { shorten } from './shorten.ts';
 import type { PointFacts } from './stored.ts';
 import type { Votes } from './votes.ts';
 
@@ -43,22 +44,24 @@ export type SearchInput = {
   readonly kept?: number;
 };
 
-export function runSearch(session: Session, model: Points, { data, ...input }: SearchInput) {
+export async function runSearch(session: Session, model: Points, input: SearchInput) {
+  const [{ data, choices = [], own = 0, kept = 0 }, points] = [input, locatePoints(model)];
+  const short = await shorten(session, data, { ...points, k: listLength({ choices, kept }) });
   const { rows, classes, votes = 'equal' } = model.facts;
   return runPass(session, neighboursFind, {
     data,
     partitions: session.host.threads,
     stepNs: estimateSearchNs(data, rows),
     options: {
-      ...locatePoints(model),
+      ...points,
+      short,
       targets: findTensor(model, 'targets')?.at ?? 0,
       weights: findTensor(model, 'weights')?.at ?? 0,
       K: classes.length,
       votes,
-      choices: [],
-      own: 0,
-      kept: 0,
-      ...input,
+      choices,
+      own,
+      kept,
     },
   });
 }
