@@ -21,7 +21,8 @@ export type SamplePlan = Readonly<Record<'capacity' | 'rowBytes' | 'bytes', numb
 
 export function planSample({ rows, columns, storage }: Samples, partitions: number): SamplePlan {
   const rowBytes = storage === 'u8' ? columns : 4 * columns;
-  const wanted = (limits.share * rows) / partitions + limits.spareRows;
+  const share = (limits.share * rows) / partitions;
+  const wanted = share + Math.min(share, limits.spareRows);
   const fitting = limits.bytes / partitions / (rowBytes + entryBytes);
   const capacity = 4 * Math.floor(Math.min(wanted, fitting) / 4);
   // Kernels read a vector beyond the last row.

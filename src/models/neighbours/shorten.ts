@@ -115,8 +115,11 @@ export async function shorten(
   data: Samples,
   options: Options,
 ): Promise<ShortPoints | undefined> {
-  if (!isWorthTrying(data, options)) return undefined;
   const { arena, threads: partitions } = session.host;
+  const freeBytes = session.countFreeBytes?.() ?? arena.layout.bytes - arena.mark();
+  const bytes = 4 * SHORT_VALUES * options.count + partitions * basisWorkBytes(data.columns);
+  // The search needs memory too.
+  if (!isWorthTrying(data, options) || bytes > freeBytes / 2) return undefined;
   const [mark, stepNs] = [arena.mark(), (options.count * data.columns * costs.vector) / 64];
   const { buffers } = await runPass(session, neighboursShorten, {
     data,
