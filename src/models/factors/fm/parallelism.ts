@@ -51,7 +51,8 @@ const epochTrips = 8;
 /** Rank 0 trains alone if its batches are too small to share, or if hosts would wait longer for the link than they save. */
 export function chooseFmPartitions(data: Samples, options: FmOptions, hosts: LinkedHosts) {
   if (trainsSerially(data, options)) return 1;
-  if (shardsModel(data, options, hosts.size)) return undefined;
+  // The trips are those of default batches on replicated tables.
+  if (options.batchSize !== undefined || shardsModel(data, options, hosts.size)) return undefined;
   return preferSingleHost(data, hosts, {
     steps: defaultMaxIter,
     computeNs: estimateEpochNs(data, options),
