@@ -36,7 +36,11 @@ for (const [name, { loadAs, input, method, settings, output }] of Object.entries
   test(`its clone refits with what the options meant: ${name}`, async () => {
     const { summary } = await (await load()).clone().fit(X, y);
     for (const [option, value] of Object.entries(settings))
-      assert.equal(summary.settings.options[option], { value, source: 'user' }, option);
+      assert.equal(
+        [summary.settings.options[option].value, summary.settings.options[option].source],
+        [value, 'user'],
+        option,
+      );
   });
 
   test(`saving it again keeps its options: ${name}`, () =>
