@@ -68,7 +68,7 @@ export const otherThresholds: readonly Threshold[] = [
       chooseRowPartitions(
         { kind: 'samples', storage: 'csr', rows: 400, nonzeros: 3600, columns } as never,
         {},
-        2,
+        { size: 2 },
       ),
     )!,
     measure: (columns) =>
