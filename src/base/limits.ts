@@ -291,6 +291,8 @@ export const limits = {
   columnsMax: 100_000_000,
   /** Columns of a Parquet or NumPy file that is read as typed columns. A wider one is converted to text first. */
   typedColumnsMax: 50_000,
+  /** The same for a row-major matrix of floats, whose columns need no decoders. `scratchBytes` holds some rows of this width. */
+  matrixColumnsMax: 100_000,
   /** Memory that a loader thread reuses for the decoded pages of Parquet files. */
   decodingBufferBytes: 32 * MiB,
   /** If the range of integer user or item ids is at most this wide, every id in it gets a model row, used or not. */

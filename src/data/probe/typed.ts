@@ -143,8 +143,9 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
     { ...reading, knownColumns: task.knownColumns, names: given?.names },
     async (reader, fileBytes) => {
       const mayConvert = given === undefined && sources === undefined;
-      if (mayConvert && (reader.width > limits.typedColumnsMax || !reader.isTable(task.arrays)))
-        return null;
+      const isTooWide =
+        reader.width > limits[reader.matrix ? 'matrixColumnsMax' : 'typedColumnsMax'];
+      if (mayConvert && (isTooWide || !reader.isTable(task.arrays))) return null;
       const table = {
         ...reader.describe(),
         ...(given && describeBatches(given)),

@@ -158,6 +158,14 @@ test('npy: C-order and Fortran-order arrays load directly and match CSV', async 
   }
 });
 
+test('NumPy: a matrix of 60,000 columns is not converted to text', async () => {
+  const cells = Float32Array.from({ length: 2 * 60_000 }, (_, i) => i % 7);
+  const { samples, summary } = await loadFiles([createNpy("'<f4'", [2, 60_000], cells)], {
+    labels: 'none',
+  });
+  assert.equal([samples.columns, JSON.parse(summary).conversions], [60_000, 0]);
+});
+
 test('NumPy: a row-major matrix of floats loads like a column-major one', async () => {
   const [rows, width] = [61, 5];
   const plain = (i: number, j: number) =>
