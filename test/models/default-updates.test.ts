@@ -197,6 +197,17 @@ test('a forest adds trees in proportion to the batch', async () => {
   assert.equal([await countTrees(40), await countTrees(200)], [22, 30]);
 });
 
+test('metric learning keeps its model for a batch without two rows of a class', async () => {
+  const X = Array.from({ length: 90 }, (_, i) => ({
+    a: (i % 3) + Math.sin(i),
+    b: Math.cos(3 * i),
+    y: 'abc'[i % 3],
+  }));
+  const first = await fit('MetricLearning', {}, X, 'y');
+  const updated = await fit('MetricLearning', { warmStart: first }, X.slice(0, 3), 'y');
+  assert.equal(await updated.transform(X), await first.transform(X));
+});
+
 /** Rows near five points, which `shift` rotates through the columns. */
 const drawPoints = (count: number, shift = 0) =>
   upTo(count).map((i) =>

@@ -93,6 +93,8 @@ export type Axes<Facts extends AnyFacts = AnyFacts> = {
   readonly fixedClasses?: boolean;
   /** The model gains from a batch that has a single class. */
   readonly learnsFromOneClass?: boolean;
+  /** The model learns from pairs of rows that have the same class. */
+  readonly needsPairs?: boolean;
   /** The parameters that serve all categories, such as "hidden layers". Training them also affects absent ones. */
   readonly sharedParameters?: string;
   readonly refit?: Refit<Facts> | undefined;

@@ -92,14 +92,22 @@ function markNewColumns(columns: number, mapping: Int32Array): Uint8Array {
   return mask;
 }
 
+/** Why the model can learn nothing from a batch with these `rows` by class; undefined if it can. */
+function explainNothingToLearn({ classes }: Samples, rows: readonly number[], axes: Axes) {
+  const present = classes.filter((_, k) => rows[k]! > 0);
+  if (present.length === 1 && !axes.learnsFromOneClass)
+    return `all rows have the class "${present[0]}"`;
+  const lacksPairs = present.length > 0 && rows.every((count) => count <= 1);
+  return axes.needsPairs && lacksPairs ? 'no two rows have the same class' : undefined;
+}
+
 function leaveUnchanged(
   { warn }: Session,
   { policy }: TrainRequest<Samples>,
   trained: TrainedModel,
-  label: string,
+  reason: string,
 ): TrainOutcome {
-  const rule = `warm start: all rows have the class "${label}"`;
-  warn(`${rule}, so the model is unchanged; add these rows to a later batch`);
+  warn(`warm start: ${reason}, so the model is unchanged; add these rows to a later batch`);
   const limits = { converged: null, gap: null, tol: null };
   const run = { clocks: 0, nIter: 0, stalenessHistogram: [], policy, workers: 1 };
   return { trained, objective: NaN, metrics: {}, ...limits, ...run };
@@ -187,11 +195,10 @@ export async function createWarmStart(
     ...(labelType !== undefined && { labelType }),
     ...(operatingPoint !== undefined && data.classes.length === 2 && { operatingPoint }),
   };
-  const present = data.classes.filter((_, k) => rows[k]! > 0);
-  const hasNothingToLearn =
-    present.length === 1 && data.classes.length === classes.length && !axes.learnsFromOneClass;
+  const whyUnchanged =
+    data.classes.length === classes.length ? explainNothingToLearn(data, rows, axes) : undefined;
   const absent = data.classes.filter((_, k) => rows[k] === 0);
-  if (!hasNothingToLearn) warnOfAbsentClasses(session, axes, absent);
+  if (!whyUnchanged) warnOfAbsentClasses(session, axes, absent);
   const { seen: _, ranges: __, ...withoutStats } = extended.facts;
   const same = data.columns === features ? extended : { ...from, facts: withoutStats };
   return {
@@ -201,7 +208,7 @@ export async function createWarmStart(
       ...added,
       ...(data.classes.length > classes.length && { hasNewClasses: true }),
     },
-    ...(hasNothingToLearn && { unchanged: leaveUnchanged(session, request, same, present[0]!) }),
+    ...(whyUnchanged && { unchanged: leaveUnchanged(session, request, same, whyUnchanged) }),
     async finish(fitted) {
       const batch = { data, rows, axes, savedClassCount: classes.length };
       await restoreAbsent(session, { from, trained: fitted }, batch);

@@ -471,6 +471,7 @@ export const dml = defineModel<'samples', typeof options, DmlFacts>({
   },
   keptOptions: () => ({ standardize: 'because the saved weights fit the saved scales' }),
   axes: ({ facts }, { similar }) => ({
+    needsPairs: similar === undefined,
     // Pairs from a file cannot be split into folds.
     refit:
       similar === undefined && facts.classes?.length
