@@ -11,6 +11,7 @@ import { msg } from '../../../base/message.ts';
 import { singleHostWorld } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
+import type { Split } from '../../splits/attributes.ts';
 import { createFeasibleSplits } from '../../splits/splitter.ts';
 import { createRowLoss } from '../evaluate/row-losses.ts';
 import { openDivision } from '../holdout/division.ts';
@@ -162,19 +163,21 @@ async function validate(
   const splits = await split((rows) =>
     createFeasibleSplits(rows, { ...size, randomState: request.randomState }),
   );
-  const score = (train: Int32Array) => async (fitted: TrainedModel, rows: Samples) => {
-    const data = await take(train);
+  const score = (fold: Split) => async (fitted: TrainedModel, heldOut: Samples) => {
+    const data = await take(fold.train);
+    const models: TrainedModel[] = [];
+    for (const share of shares)
+      models.push(share === 1 ? fitted : await keepShare(session, update, { data, fitted, share }));
+    // On disk, the training rows have replaced the held-out ones.
+    const rows = heldOut.spill ? await take(fold.holdout) : heldOut;
     const losses = new Map<number, number>();
-    for (const share of shares) {
-      const trained =
-        share === 1 ? fitted : await keepShare(session, update, { data, fitted, share });
-      losses.set(share, await measureLoss(session, update, { trained, rows }));
-    }
+    for (const [i, trained] of models.entries())
+      losses.set(shares[i]!, await measureLoss(session, update, { trained, rows }));
     return { rows: rows.rows, losses };
   };
   const folds: FoldLosses[] = [];
   for (const fold of splits.slice(0, count))
-    folds.push(await withFoldModel(session, trial, { ...fold, take }, score(fold.train)));
+    folds.push(await withFoldModel(session, trial, { ...fold, take }, score(fold)));
   return folds;
 }
 
