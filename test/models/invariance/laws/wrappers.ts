@@ -69,7 +69,7 @@ const estimatorWrappers: Readonly<Record<string, Wrapper>> = {
   search: {
     // The first period of a period has too few rows for costs.
     suits: ({ options: { costs }, roles, hasTrials }) => !hasTrials && !(costs && roles.time),
-    wrap(job, { estimator, owned }) {
+    wrap(job, { estimator, owned, path }) {
       // No wrapper sees into a user's estimator, so there the roles come from the call.
       const isHidden = job.chain.indexOf('own estimator') > job.chain.indexOf('search');
       const named = Object.entries(toFitArguments(job)[2]).filter(
@@ -78,6 +78,7 @@ const estimatorWrappers: Readonly<Record<string, Wrapper>> = {
       const options = { cv: 2, ...Object.fromEntries(named) };
       return {
         estimator: create(job, 'GridSearchCV', estimator, {}, options),
+        path: ['estimator', ...path],
         owned: [...owned, ...named.map(([role]) => role)],
       };
     },
@@ -106,20 +107,19 @@ const replayOf = (findSource: (job: Job, link: Link) => Promise<Duck>): Wrapper 
   // A class that searches tunes its options again.
   suits: ({ subject }) => subject.model !== 'ensemble' && !subject.name.endsWith('CV'),
   async wrap(job, link) {
-    const [model, { path }] = [await findSource(job, link), link];
+    const model = await findSource(job, link);
+    // The model of an outermost search is its best estimator.
+    const path = link.path.slice(Number(link.path[0] === 'estimator'));
     let settings = model;
-    const key = path.flatMap((name) => {
-      const part = Reflect.get(
-        settings['namedSteps'] ?? settings['namedEstimators']!,
-        name,
-      ) as Duck;
-      settings = (part['bestEstimator'] as unknown as Duck | undefined) ?? part;
-      return settings === part ? [name] : [name, 'estimator'];
-    });
+    for (const name of path) {
+      const parts = settings['namedSteps'] ?? settings['namedEstimators'];
+      const part = name === 'estimator' ? settings['bestEstimator'] : Reflect.get(parts!, name);
+      settings = (part as Duck | undefined) ?? settings;
+    }
     const estimator =
       path.length === 0
         ? job.subject.create({ settings, threads: 1 })
-        : model.clone({ [[...key, 'settings'].join('__')]: settings });
+        : model.clone({ [[...path, 'settings'].join('__')]: settings });
     return { estimator: estimator as Duck, owned: [] };
   },
 });
