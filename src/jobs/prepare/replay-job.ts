@@ -14,7 +14,6 @@ import {
   listSettingValues,
   selectDecision,
   selectReplayed,
-  toDecisionValues,
   type ReplaySource,
 } from '../resolve/replay.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
@@ -72,7 +71,7 @@ export function applyReplay(job: TrainJob, model: LooseModel, source: ReplaySour
   else checkReplayedModel(job.model, source.model);
   const replayed = selectReplayed(model, source, {
     sources,
-    values: { ...job.options, ...toDecisionValues(job.wish), label: job.input.label },
+    values: { ...job.options, label: job.input.label },
     isUpdate: job.warmStart !== undefined,
   });
   const { maxIter, tol, randomState, ...values } = listSettingValues(replayed.options);

@@ -19,7 +19,6 @@ import {
   type Settings,
 } from '../../models/core/settings/settings.ts';
 import { isEnsemble } from '../../models/ensemble/stored.ts';
-import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
 import { omitUndefined } from '../../base/optional-fields.ts';
 import { nameTargets, runLengths, selectFullTraining } from './collect-settings.ts';
 import { isSetByUser, type OptionSources } from '../../models/core/settings/sources.ts';
@@ -130,13 +129,7 @@ export function explainReplayFailure(thrown: unknown): unknown {
   return editMessage(thrown, (text) => msg`${text}\n${hint}`);
 }
 
-/** The options of a decision, as settings store them. */
-export const toDecisionValues = ({ label, costs }: ThresholdSpec = {}) => ({
-  positive: label,
-  costs: costs && [costs.missed, costs.falseAlarm],
-});
-
-/** The call that replays. `values`: its options, its label, its decision, and any lists of margins and weights. */
+/** The call that replays. `values`: its options, its label, and any lists of margins and weights. */
 type Call = {
   readonly sources: OptionSources;
   readonly values: Readonly<Record<string, unknown>>;
@@ -161,9 +154,10 @@ export function selectReplayed(
     hasOtherTarget ||
     hasMargins !== Boolean(read('base-margin') ?? stored['baseMargin']) ||
     specs.some((spec) => !isPerRun(spec) && isChanged(spec.name));
-  const linked = linkedSettings.filter((group) => group.some((name) => isSetByUser(sources, name)));
-  if (isSetByUser(sources, 'threshold') || isChanged('costs')) linked.push(['threshold', 'costs']);
-  if (hasOtherTarget || isChanged('positive')) linked.push(['positive', 'threshold', 'costs']);
+  const groups = [...linkedSettings, ['threshold', 'costs']];
+  const linked = groups.filter((group) => group.some((name) => isSetByUser(sources, name)));
+  if (hasOtherTarget || isSetByUser(sources, 'positive'))
+    linked.push(['positive', 'threshold', 'costs']);
   // A threshold suits the probabilities that it was tuned on. The user's own penalty does not follow the weights' unit.
   const mayRescale =
     Boolean(read('sample-weight') ?? stored['sampleWeight']) &&
@@ -179,11 +173,9 @@ export function selectReplayed(
   const replaced = new Set(['page', ...Object.keys(sources), ...linked.flat()]);
   const keep = (name: string, setting: Setting, mayOpen: boolean): Setting | undefined => {
     const { value, unit } = setting;
-    // What the user repeats stays on record, for the choices that depend on it.
-    if (isSetByUser(sources, name) && read(name) !== 'auto' && !isChanged(name)) {
-      if (unit !== undefined) return { value, source: 'user', unit };
-      if (name === 'costs') return { value, source: 'user' };
-    }
+    // A value that the user repeats keeps its unit, for the choices that depend on it.
+    const isRepeated = isSetByUser(sources, name) && read(name) !== 'auto' && !isChanged(name);
+    if (isRepeated && unit !== undefined) return { value, source: 'user', unit };
     const marked = markReplayed(setting);
     return replaced.has(name) || (mayOpen && isChoice(name, marked)) ? undefined : marked;
   };

@@ -64,8 +64,7 @@ function warnOfUntunedCosts(
   thresholdSpec: ThresholdSpec | undefined,
   { operatingPoint: point }: ReturnType<typeof createThresholdMetadata>,
 ): void {
-  const { costs, threshold } = thresholdSpec ?? {};
-  if (costs === undefined || threshold !== undefined || point === undefined) return;
+  if (thresholdSpec?.costs === undefined || point === undefined) return;
   const reason = msg`no held-out rows were used to tune --cost`;
   const caveat = 'which is optimal if the probabilities are calibrated';
   warn(msg`${reason}: the threshold is ${point.threshold}, ${caveat}`);

@@ -13,7 +13,7 @@ import type { SortedScores } from './sorted-scores.ts';
 /** Costs of a missed row and of a false alarm, in any unit. */
 export type Costs = { readonly missed: number; readonly falseAlarm: number };
 
-/** A threshold between two classes, or the costs to compute one from. A replay may have both: the costs then only score it. */
+/** A threshold between two classes, or the costs to compute one from. */
 export type ThresholdSpec = {
   /** The positive class. Default: the choice of `choosePositiveClass`. */
   readonly label?: string;
@@ -114,6 +114,6 @@ export function* chooseThreshold(
     throw new SystemError('ERR_CONFIG', msg`${rule}, the model has ${classes.length}`);
   }
   const point = toOperatingPoint(classes, spec);
-  if (spec.costs === undefined || spec.threshold !== undefined) return point;
+  if (spec.costs === undefined) return point;
   return yield* findCheapestPoint(peers, predicted, { point, costs: spec.costs });
 }

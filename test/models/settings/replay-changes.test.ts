@@ -160,14 +160,9 @@ test('costs choose the threshold of a replay again if its probabilities may diff
   const settings = await fit(name, own, data);
   const first = await read(name, own, data);
   assert.is(await read(name, { settings }, data.slice(50)), first);
-  const repeated = {
-    ...own,
-    settings,
-    positive: settings.summary.settings!.input!['positive']!.value,
-  };
-  assert.is(await read(name, repeated, data.slice(50)), first, 'the same costs change nothing');
-  const chained = { settings: await fit(name, repeated, data), C: 1e-4 };
-  assert.is(await read(name, chained, data), await read(name, { ...own, C: 1e-4 }, data));
+  const later = await read(name, own, data.slice(50));
+  assert.is.not(later, first);
+  assert.is(await read(name, { ...own, settings }, data.slice(50)), later, 'explicit costs tune');
   const cheap = { costs: { falseNegative: 1, falsePositive: 3 } };
   assert.is(
     await read(name, { settings, ...cheap }, data),
@@ -195,8 +190,9 @@ test('costs choose the threshold of a replay again if its probabilities may diff
     assert.is(await train('c', { settings: join(folder, 'a') }), strong);
     assert.is(await train('d', { settings: join(folder, 'c'), options }), weak);
     writeFileSync(path, [Object.keys(data[0]!), ...data.slice(50).map(Object.values)].join('\n'));
-    assert.is(await train('e', { settings: join(folder, 'a'), costs }), strong);
-    assert.is.not(await train('f', { costs, options: { C: 1 } }), strong);
+    const tuned = await train('e', { costs, options: { C: 1 } });
+    assert.is.not(tuned, strong);
+    assert.is(await train('f', { settings: join(folder, 'a'), costs }), tuned);
   });
 });
 

@@ -9,7 +9,6 @@ import {
   listSettingValues,
   selectDecision,
   selectReplayed,
-  toDecisionValues,
 } from '../../../jobs/resolve/replay.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
 import type { LooseModel } from '../../../models/core/model.ts';
@@ -20,7 +19,6 @@ import { formatForLibrary } from './option-names.ts';
 import { warnOnce } from './resolve-options.ts';
 import type { Labelling } from '../../../engine/dataset/dataset.ts';
 import { addSources, type OptionSources } from '../../../models/core/settings/sources.ts';
-import { toThresholdSpec } from '../../../jobs/options/shared-fields.ts';
 import { omitUndefined } from '../../../base/optional-fields.ts';
 
 /** The options of a fit, with what its class has added. */
@@ -71,12 +69,7 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
   const isOtherLabel = typeof y === 'string' && y !== (stored ?? y);
   const replayed = selectReplayed(model, source, {
     sources: isOtherLabel ? addSources(sources, ['label'], 'implied') : sources,
-    values: {
-      ...params,
-      ...omitUndefined({ ...roles }),
-      ...toDecisionValues(toThresholdSpec(params)),
-      label: y,
-    },
+    values: { ...params, ...omitUndefined({ ...roles }), label: y },
     isUpdate: Boolean(params.warmStart),
   });
   const task = source.settings.options['task']?.value;
@@ -90,8 +83,6 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
   const replayedParams = {
     ...params,
     ...listSettingValues(replayed.input, [...inputSettings.corpus, 'positive']),
-    // Costs that the call repeats have their threshold already.
-    ...(replayed.input?.['threshold'] && { costs: undefined }),
     ...selectDecision(replayed),
     ...listSettingValues(replayed.options),
     table: { ...listSettingValues(replayed.input, inputSettings.table), ...table },
