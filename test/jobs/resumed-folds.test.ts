@@ -39,13 +39,13 @@ const train = (directory: string, hosts: number, failAt = Infinity) =>
     return (await Promise.all(jobs))[0]!;
   });
 
-/** Interrupts the job at the start of its last fold. The checkpoint then has the first fold, and a state of the second. */
+/** Interrupts the job at the start of its last fold. The checkpoint then has the threshold's folds, the first one of the test, and a state of the second. */
 const checkResumed = (before: number, after: number, runs: number) =>
   withFolder(async (folder) => {
     const whole = await train(join(folder, 'whole'), 1);
-    await train(join(folder, 'state'), before, 4);
+    await train(join(folder, 'state'), before, 7);
     const resumed = await train(join(folder, 'state'), after);
-    assert.equal([whole.runs, resumed.runs], [4, runs]);
+    assert.equal([whole.runs, resumed.runs], [7, runs]);
     assert.equal(resumed.result, whole.result);
   });
 
@@ -53,7 +53,7 @@ test('finished folds of two hosts are not repeated on one', () => checkResumed(2
 test('finished folds of one host are not repeated on two', () => checkResumed(1, 2, 3));
 longTest('finished folds of two hosts are not repeated on three', () => checkResumed(2, 3, 3));
 longTest('folds whose predictions are too large to store are repeated', () =>
-  withLargeStates(() => checkResumed(2, 2, 4)),
+  withLargeStates(() => checkResumed(2, 2, 7)),
 );
 
 test.run();

@@ -53,7 +53,7 @@ const countRows = (batch: Predictions): number => {
 };
 
 /** @throws ERR_CONFIG if the model gives no class probabilities */
-function chooseOperatingPoint(
+export function chooseOperatingPoint(
   peers: Peers,
   { predictions: batches, truth, weights }: FoldPredictions,
   thresholdSpec: ThresholdSpec,
@@ -85,15 +85,13 @@ function* createReport(
   return (yield* evaluator.end(peers))?.report;
 }
 
-/** Evaluates the predictions of all folds. @throws ERR_CONFIG for impossible thresholds */
+/** Evaluates the predictions of all folds. */
 export function* evaluateFolds(
   peers: Peers,
   folds: readonly FoldPredictions[],
-  thresholdSpec: ThresholdSpec | undefined,
+  point: OperatingPoint | undefined,
 ): Steps<HoldoutResult | undefined> {
-  const all = joinFolds(folds);
-  const point = thresholdSpec && (yield* chooseOperatingPoint(peers, all, thresholdSpec));
-  const report = yield* createReport(peers, all, point);
+  const report = yield* createReport(peers, joinFolds(folds), point);
   if (report === undefined) return undefined;
   const metrics = extractMetrics(report);
   const metric = choosePrimaryMetric(metrics);

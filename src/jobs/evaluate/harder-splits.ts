@@ -101,7 +101,7 @@ async function evaluateSplit(
   { attributes, grouping, describe }: HarderSplit,
 ): Promise<HarderSplitResult | undefined> {
   const split = { asked: false };
-  const trial = { model, request, attributes, grouping, how: split, wish: undefined };
+  const trial = { model, request, attributes, grouping, how: split };
   try {
     const report = (await evaluateHoldout(session, trial))?.report;
     return report && isWorseThanRandomSplit(report, randomSplit) ? describe(report) : undefined;

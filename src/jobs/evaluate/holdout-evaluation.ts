@@ -28,6 +28,7 @@ import {
   measureHoldout,
   evaluateHoldout,
   predictsLabels,
+  tuneThreshold,
 } from './holdout.ts';
 import { findExtremeTarget } from './extreme-target.ts';
 import type { TrainJob } from '../job.ts';
@@ -147,9 +148,8 @@ export async function reserveTestRows(
     (options['ensemble'] === true && job.apart === undefined) ||
     findDataBlocker(session, { ...input, holdout }) !== undefined;
   if (isSkipped && !holdout.asked) return [];
-  // Each fold needs a search of its own. A threshold is worth that: it is saved with the model.
-  const hasFolds = (holdout.folds ?? job.wish?.costs) !== undefined;
-  const how = hasFolds ? holdout : { share: defaultShare, ...holdout };
+  // Each fold would need a search of its own.
+  const how = holdout.folds === undefined ? { share: defaultShare, ...holdout } : holdout;
   return drawSplits(session, { model: {}, request, how }, isLabelled).catch((error: unknown) => {
     if (how.asked || !(error instanceof SystemError && error.code === 'ERR_CONFIG')) throw error;
     return [];
@@ -185,23 +185,33 @@ type TimedHoldoutInput = HoldoutInput & {
   readonly checkpointer: Session['checkpointer'];
   /** Set if a search or `auto` has chosen the model. */
   readonly chosenFolds: readonly ChosenFold<Samples>[] | undefined;
+  /** Data of --test, unless it has been evaluated already. Held-out rows then only tune the threshold. */
+  readonly testData: Dataset | undefined;
+};
+
+type HoldoutFindings = {
+  readonly operatingPoint?: OperatingPoint | undefined;
+  readonly evaluation?: HoldoutEvaluation;
 };
 
 /** Evaluates a classifier or regressor on held-out rows, if the user asked for it or it is quick. */
 async function evaluateLabelled(
   session: Session,
-  { trainingMs, thresholdSpec, checkpointer, chosenFolds, ...input }: TimedHoldoutInput,
+  { settings, trained }: TrainOutcome,
+  { trainingMs, thresholdSpec: spec, checkpointer, chosenFolds, ...input }: TimedHoldoutInput,
   how: HoldoutSpec,
-): Promise<HoldoutEvaluation | undefined> {
+): Promise<HoldoutFindings | undefined> {
   const request = input.request as unknown as TrainRequest<Samples>;
   const isLong = trainingMs > limits.holdoutMs || !isEvaluatedByDefault(input.model, request.data);
   if (!how.asked && isLong) return undefined;
   const model = input.model as unknown as Model<Samples>;
   const trial = { model, request: await divideCounts(session, model, request) };
-  const result = await evaluateHoldout(
-    { ...session, checkpointer },
-    { ...trial, how, chosenFolds, wish: thresholdSpec },
-  );
+  const saving = { ...session, checkpointer };
+  const operatingPoint = spec?.costs
+    ? await tuneThreshold(saving, { ...trial, how }, { spec, settings })
+    : trained.facts.operatingPoint;
+  if (input.testData) return { operatingPoint };
+  const result = await evaluateHoldout(saving, { ...trial, how, chosenFolds, operatingPoint });
   if (result === undefined) return undefined;
   const { report } = result;
   // Up to three more trials may follow, each about as long as the training. They read all rows.
@@ -211,7 +221,7 @@ async function evaluateLabelled(
     canAffordMore && report
       ? await evaluateHarderSplits(session, { ...trial, randomSplit: report })
       : undefined;
-  return { source: 'holdout', ...result, ...(harderSplit && { harderSplit }) };
+  return { evaluation: { source: 'holdout', ...result, ...(harderSplit && { harderSplit }) } };
 }
 
 /** True for ratings and labelled documents that train quickly. Other data is held out only on request. */
@@ -247,7 +257,7 @@ async function evaluateOnHoldout(
   outer: Session,
   outcome: TrainOutcome,
   given: TimedHoldoutInput,
-): Promise<HoldoutEvaluation | undefined> {
+): Promise<HoldoutFindings | undefined> {
   const { holdout: how, request, checkpointer, chosenFolds } = given;
   if (
     how === undefined ||
@@ -262,12 +272,13 @@ async function evaluateOnHoldout(
   const session = { ...outer, runProgram: undefined };
   try {
     if (await hasLabelReport(session, outcome, input)) {
-      return await evaluateLabelled(session, input, how);
+      return await evaluateLabelled(session, outcome, input, how);
     }
     if (!how.asked && !isQuickToEvaluate(input)) return undefined;
     const model = input.model as unknown as Model<Samples>;
     const trial = { model, request: request as unknown as TrainRequest<Samples>, how, chosenFolds };
-    return { source: 'holdout', ...(await measureHoldout({ ...session, checkpointer }, trial)) };
+    const measured = await measureHoldout({ ...session, checkpointer }, trial);
+    return { evaluation: { source: 'holdout', ...measured } };
   } catch (error) {
     session.signal.throwIfAborted();
     if (!(error instanceof SystemError && (isAlone || sharedErrors.includes(error.code))))
@@ -296,15 +307,12 @@ export async function evaluateTraining(
   session: Session,
   outcome: TrainOutcome,
   {
-    testData,
     names,
     leakedRows,
     ...input
   }: TimedHoldoutInput & {
     /** See `countTestOverlap`. */
     readonly leakedRows: number | undefined;
-    /** Data of --test, unless it has been evaluated already. */
-    readonly testData: Dataset | undefined;
     readonly names?: readonly string[];
   },
 ): Promise<HoldoutEvaluation | undefined> {
@@ -315,7 +323,8 @@ export async function evaluateTraining(
       data.kind === 'samples' ? await findExtremeTarget(session, data, test.report) : undefined;
     return extremeTarget === undefined ? test : { ...test, extremeTarget };
   };
-  if (testData === undefined) return result && addExtreme(result);
+  const { testData } = input;
+  if (testData === undefined) return result?.evaluation && addExtreme(result.evaluation);
   const { operatingPoint: saved } = outcome.trained.facts;
   const point = result?.operatingPoint ?? saved;
   const facts = { ...outcome.trained.facts, ...(point && { operatingPoint: point }) };

@@ -35,7 +35,14 @@ import {
   withFoldModel,
 } from '../../models/core/holdout/fold-model.ts';
 import { maskCategories, type Grouping } from './row-groups.ts';
-import { evaluateFolds, type FoldPredictions } from './fold-predictions.ts';
+import {
+  chooseOperatingPoint,
+  evaluateFolds,
+  joinFolds,
+  type FoldPredictions,
+} from './fold-predictions.ts';
+import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
+import { toReplayed, type Settings } from '../../models/core/settings/settings.ts';
 import type { HoldoutSpec, HoldoutResult } from './holdout-types.ts';
 import { readTrueLabels } from '../../models/core/prepare/read-labels.ts';
 import {
@@ -56,7 +63,7 @@ type HoldoutTrial = {
   readonly how: HoldoutSpec;
   /** After a search: the splits that were drawn before it, each with its own winner. */
   readonly chosenFolds?: readonly ChosenFold<Samples>[] | undefined;
-  readonly wish: ThresholdSpec | undefined;
+  readonly operatingPoint?: OperatingPoint | undefined;
 };
 
 /** Default fraction of rows to hold out. It is enough unless the data set is small. */
@@ -115,7 +122,7 @@ export async function drawSplits(
 }
 
 /** The splits of an evaluation, each with its training. */
-async function listFolds(session: Session, trial: Omit<HoldoutTrial, 'wish'>, isLabelled: boolean) {
+async function listFolds(session: Session, trial: HoldoutTrial, isLabelled: boolean) {
   const { model, request, chosenFolds } = trial;
   const folds =
     chosenFolds ??
@@ -147,7 +154,7 @@ const nameFold = (how: HoldoutSpec, fold: number) => `holdout ${JSON.stringify(h
  */
 export async function measureHoldout(
   session: Session,
-  trial: Omit<HoldoutTrial, 'wish'>,
+  trial: HoldoutTrial,
 ): Promise<{ readonly metrics: Metrics; readonly folds: number; readonly report?: Report }> {
   const { request, how } = trial;
   const splits = await listFolds(session, trial, false);
@@ -251,7 +258,7 @@ export async function predictsLabels(
  * The predictions of each fold's model for this host's held-out rows, by target. Undefined if they are neither classes nor
  * numbers.
  */
-export async function predictFolds(session: Session, trial: Omit<HoldoutTrial, 'wish'>) {
+export async function predictFolds(session: Session, trial: HoldoutTrial) {
   const { request, grouping, how } = trial;
   const { data } = request;
   const quiet = muteSession(session);
@@ -269,7 +276,7 @@ export async function predictFolds(session: Session, trial: Omit<HoldoutTrial, '
       });
     const name = nameFold(how, fold);
     const parts = await (sharded
-      ? sharded.runShardedFold(session, { name, data, isLast: fold === splits.length - 1 }, run)
+      ? sharded.runShardedFold(session, { name, data }, run)
       : runMutedTrial(session, name, run));
     if (parts === undefined) return undefined;
     folds.push(parts);
@@ -283,19 +290,35 @@ async function reduce<T>({ world }: Session, steps: (peers: Peers) => Steps<T>):
   return reduceOverHosts(world, steps);
 }
 
-/** @throws errors of the training, and ERR_CONFIG for impossible splits or thresholds */
+/**
+ * The threshold with the lowest cost on held-out rows. It must suit the probabilities of the final model, so the folds replay
+ * its `settings`. @throws errors of the training, and ERR_CONFIG for impossible splits or thresholds
+ */
+export async function tuneThreshold(
+  session: Session,
+  { model, request, how }: Pick<HoldoutTrial, 'model' | 'request' | 'how'>,
+  { spec, settings }: { readonly spec: ThresholdSpec; readonly settings: Settings | undefined },
+): Promise<OperatingPoint | undefined> {
+  const replayed = settings && { options: toReplayed(settings.options) };
+  const trial = { model, request: { ...request, replayed } };
+  const folds = await predictFolds(session, { ...trial, how: { ...how, isTuning: true } });
+  const all = folds && joinFolds(folds.flat());
+  return all && reduce(session, (peers) => chooseOperatingPoint(peers, all, spec));
+}
+
+/** @throws errors of the training, and ERR_CONFIG for impossible splits */
 export async function evaluateHoldout(
   session: Session,
   trial: HoldoutTrial,
 ): Promise<HoldoutResult | undefined> {
   const folds = await predictFolds(session, trial);
   if (folds === undefined) return undefined;
-  const evaluateTarget = (t: number, thresholdSpec?: ThresholdSpec) => {
+  const evaluateTarget = (t: number) => {
     const parts = folds.map((targets) => targets[t]!);
-    return reduce(session, (peers) => evaluateFolds(peers, parts, thresholdSpec));
+    return reduce(session, (peers) => evaluateFolds(peers, parts, trial.operatingPoint));
   };
   const { targets } = trial.request.data;
-  if (targets === undefined) return evaluateTarget(0, trial.wish);
+  if (targets === undefined) return evaluateTarget(0);
   const evaluations: TargetEvaluation[] = [];
   for (const [t, { name }] of targets.entries()) {
     const result = await evaluateTarget(t);

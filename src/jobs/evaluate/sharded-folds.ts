@@ -26,23 +26,16 @@ const gatherResult = ({ world }: Session, own: FoldResult): Promise<FoldResult> 
     return own?.map((_, t) => joinFolds(hosts.map((host) => host![t]!)));
   });
 
-type ShardedFold = {
-  readonly name: string;
-  readonly data: Samples;
-  /** No checkpoint follows it, so its result need not be stored. */
-  readonly isLast: boolean;
-};
-
 /**
  * Runs a fold, and returns this host's part of its result. A checkpoint stores the whole result of a finished fold, so
  * that any number of hosts can resume. If that is too large, the folds run without checkpoints. All hosts must call this.
  */
 export async function runShardedFold(
   session: Session,
-  { name, data, isLast }: ShardedFold,
+  { name, data }: { readonly name: string; readonly data: Samples },
   run: (session: Session) => Promise<FoldResult>,
 ): Promise<FoldResult> {
-  const isStored = session.checkpointer !== undefined && !isLast;
+  const isStored = session.checkpointer !== undefined;
   if (isStored && estimatePredictionBytes(data) > limits.shardedCheckpointBytes)
     return run(muteSession(session));
   let own: FoldResult;

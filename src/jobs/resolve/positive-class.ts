@@ -10,7 +10,8 @@ import { countWeights } from '../../models/core/prepare/sample-weights.ts';
 import { countClassRows } from '../../models/core/prepare/label-values.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../../models/core/model.ts';
 import { toOperatingPoint, type ThresholdSpec } from '../../models/metrics/operating-point.ts';
-import { evaluateHoldout } from '../evaluate/holdout.ts';
+import type { Settings } from '../../models/core/settings/settings.ts';
+import { tuneThreshold } from '../evaluate/holdout.ts';
 import { checkEvaluationPossible } from '../evaluate/holdout-evaluation.ts';
 
 type Labelled = Parameters<typeof countClassRows>[0];
@@ -76,15 +77,14 @@ export function prepareThreshold(
   session: Session,
   trial: { readonly model: Model<Samples>; readonly request: TrainRequest<Samples> },
   spec: ThresholdSpec,
-): () => Promise<OperatingPoint> {
+): (settings: Settings | undefined) => Promise<OperatingPoint> {
   const { data } = trial.request;
   const wish = { ...spec, ...(data.wanted !== undefined && { label: data.wanted }) };
   const isTiny = session.world.size === 1 && data.rows < limits.holdoutRowsMin;
-  const how = spec.costs && !isTiny ? ({ asked: true, isTuning: true } as const) : undefined;
+  const how = spec.costs && !isTiny ? { asked: true } : undefined;
   const request = trial.request as unknown as TrainRequest<never>;
   checkEvaluationPossible(session, { model: trial.model, request, holdout: how }, wish);
-  return async () => {
-    const result = how && (await evaluateHoldout(session, { ...trial, how, wish }));
-    return result?.operatingPoint ?? toOperatingPoint(data.classes, wish);
-  };
+  return async (settings) =>
+    (how && (await tuneThreshold(session, { ...trial, how }, { spec: wish, settings }))) ??
+    toOperatingPoint(data.classes, wish);
 }

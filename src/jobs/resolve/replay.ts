@@ -14,6 +14,7 @@ import {
   isChoice,
   isConverted,
   penaltyNames,
+  toReplayed,
   type Setting,
   type SettingMap,
   type Settings,
@@ -176,12 +177,11 @@ export function selectReplayed(
     // A value that the user repeats keeps its unit, for the choices that depend on it.
     const isRepeated = isSetByUser(sources, name) && read(name) !== 'auto' && !isChanged(name);
     if (isRepeated && unit !== undefined) return { value, source: 'user', unit };
-    const marked = markReplayed(setting);
-    return replaced.has(name) || (mayOpen && isChoice(name, marked)) ? undefined : marked;
+    return replaced.has(name) || (mayOpen && isChoice(name, setting)) ? undefined : setting;
   };
   const select = (settings: SettingMap, mayOpen = isOpen): SettingMap =>
     Object.fromEntries(
-      Object.entries(settings).flatMap(([name, setting]) => {
+      Object.entries(toReplayed(settings)).flatMap(([name, setting]) => {
         const kept = keep(name, setting, mayOpen);
         return kept ? [[name, kept]] : [];
       }),
@@ -202,12 +202,6 @@ export function selectDecision({ input }: Settings) {
   const [falseNegative = 0, falsePositive = 0] = (costs ?? []) as readonly number[];
   return costs ? { costs: { falseNegative, falsePositive } } : {};
 }
-
-const markReplayed = (setting: Setting): Setting => ({
-  ...setting,
-  source: 'replay',
-  ...(setting.source === 'default' && { by: 'default' }),
-});
 
 /** The values of those settings that have one of these names, if any are given. */
 export const listSettingValues = (settings: SettingMap = {}, names?: readonly string[]) =>

@@ -157,7 +157,6 @@ async function prepareFit(
     ...(job.test.join() !== requested.test.join() && { names: job.test }),
     thresholdSpec,
     checkpointer: fit.checkpoint?.checkpointer,
-    // With a test file, held-out rows only tune the threshold.
     chosenFolds: job.test.length > 0 ? undefined : loaded.chosenFolds,
   };
   return { fit, evaluation, session, saver, point, addThreshold, getPasses };

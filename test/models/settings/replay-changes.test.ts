@@ -196,6 +196,25 @@ test('costs choose the threshold of a replay again if its probabilities may diff
   });
 });
 
+test('costs give a replay on the same rows the threshold of the first fit, whose trials it skips', () =>
+  withFolder(async (folder) => {
+    const data = classify(rows.map((row) => ({ ...row, b: row.c })));
+    const costs = { falseNegative: 3, falsePositive: 1 };
+    const read = (model: unknown) => (model as P.ClassificationModel).threshold;
+    const settings = await fit('GradientBoostingClassifier', { costs }, data);
+    const again = await fit('GradientBoostingClassifier', { costs, settings }, data);
+    assert.is(read(again), read(settings));
+    const path = join(folder, 'rows.csv');
+    writeFileSync(path, [Object.keys(data[0]!), ...data.map(Object.values)].join('\n'));
+    const train = async (out: string, more = {}) => {
+      await P.train({ model: 'boosting', data: path, out: join(folder, out), costs, ...more });
+      return read(await P.load(join(folder, out)));
+    };
+    const first = await train('a');
+    assert.is.not(first, 0.25);
+    assert.is(await train('b', { settings: join(folder, 'a') }), first);
+  }));
+
 test('an update keeps the settings of its full training, and its guard if it replays them', async () => {
   for (const [name, options] of [
     ['GradientBoostingRegressor', quick],

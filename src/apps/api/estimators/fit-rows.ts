@@ -200,7 +200,9 @@ async function completeRows(
     ...(hasAssignments(model, data) && {
       assignments: assignments ?? (await assignClusters(session, model, trained, data)),
     }),
-    ...(findThreshold && { facts: { ...fitted.facts, operatingPoint: await findThreshold() } }),
+    ...(findThreshold && {
+      facts: { ...fitted.facts, operatingPoint: await findThreshold(fitted.summary.settings) },
+    }),
     // Each target has a run of its own.
     ...(data.targets === undefined && { history }),
     ...(history.validation.length > 0 && { training: { ...fitted.training, history } }),

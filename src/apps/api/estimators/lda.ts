@@ -3,6 +3,8 @@
 //     const model = await new LatentDirichletAllocation({ nComponents: 20 }).fit(['rivers and old bridges', …]);
 //     model.topics[0].words;                             // of the largest topic, best first
 //     const [shares] = await model.transform(['a bridge']);   // one for each topic
+// oxlint-disable typescript/no-unsafe-declaration-merging -- addBaseMembers adds the merged members
+import { addBaseMembers, type BaseModel } from '../fitted/fitted-model.ts';
 import { assert } from '../../../base/assert.ts';
 import { lda } from '../../../models/topics/lda/model.ts';
 import { listSavedTopics, type TopicFacts } from '../../../models/topics/lda/saved.ts';
@@ -16,21 +18,13 @@ import {
   type FitOptions,
 } from './estimator.ts';
 import { resolveInMemory, trainInMemory } from './fit-in-memory.ts';
-import {
-  copyParams,
-  getEstimator,
-  nameOutputs,
-  type EstimatorOf,
-  type Hyperparameters,
-} from '../fitted/fitted-params.ts';
+import { nameOutputs } from '../fitted/fitted-params.ts';
 import {
   findFitted,
   findWarmStart,
   registerFitted,
   withModelOnHost,
-  saveFitted,
   type Fitted,
-  type FitSummary,
 } from '../fitted/fitted.ts';
 import {
   createKnownDocument,
@@ -125,15 +119,12 @@ async function inferTopics(session: Session, trained: TrainedModel, documents: D
  * Manual: Topic models, in `perpetuum/docs/reference/topic-models.md`.
  */
 export class TopicModel {
-  /** Results of the training: objective, metrics, convergence and notes. */
-  readonly summary: FitSummary;
   /** All topics, the largest first. */
   readonly topics: readonly Topic[];
   readonly #fitted: Fitted<TopicFacts>;
   readonly #options: FitOptions;
 
   constructor(fitted: Fitted, topics: readonly Topic[], options: FitOptions) {
-    this.summary = fitted.summary;
     this.topics = topics;
     this.#fitted = registerFitted(this, fitted) as Fitted<TopicFacts>;
     this.#options = predictionOptions(options);
@@ -196,29 +187,11 @@ export class TopicModel {
   get nIter(): number {
     return countIterations(this.#fitted);
   }
-
-  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
-  get params(): Hyperparameters {
-    return getEstimator(this).params;
-  }
-
-  /** Returns the hyperparameters, as the class that fitted this model takes them. */
-  getParams(): Hyperparameters {
-    return copyParams(this);
-  }
-
-  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<TopicModel> {
-    return getEstimator<TopicModel>(this).clone(changes);
-  }
-
-  /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
-    return saveFitted(directory, this.#fitted, options);
-  }
 }
 
-declareAbortable(TopicModel, ['transform', 'perplexity', 'save']);
+export interface TopicModel extends BaseModel {}
+addBaseMembers(TopicModel);
+declareAbortable(TopicModel, ['transform', 'perplexity']);
 declareAbortable(TopicModel, ['score'], { groups: true, time: true });
 
 /** @throws ERR_CONFIG for documents that are neither strings nor word counts, ERR_DATA for texts without words */

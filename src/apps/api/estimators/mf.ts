@@ -4,6 +4,8 @@
 //     const scores = await model.predict([{ user: 'alice', item: 'Solaris' }]);
 //     const best = await model.recommend('alice', { top: 5, exclude: ['Dune'] });
 //     for await (const { user, items } of model.recommendAll({ top: 5, exclude: ratings })) …
+// oxlint-disable typescript/no-unsafe-declaration-merging -- addBaseMembers adds the merged members
+import { addBaseMembers, type BaseModel } from '../fitted/fitted-model.ts';
 import { getLabelOffset } from '../../../models/core/prepare/label-offset.ts';
 import { explainOrigin } from '../../../models/core/prepare/origin.ts';
 import { configError } from '../../../base/errors.ts';
@@ -34,20 +36,12 @@ import {
   type FitOptions,
 } from './estimator.ts';
 import {
-  copyParams,
-  getEstimator,
-  type EstimatorOf,
-  type Hyperparameters,
-} from '../fitted/fitted-params.ts';
-import {
   findWarmStart,
   readFloatTensor,
   registerFitted,
   withModelOnHost,
-  saveFitted,
   createTrainRequest,
   type Fitted,
-  type FitSummary,
 } from '../fitted/fitted.ts';
 import {
   checkLengths,
@@ -133,15 +127,12 @@ const idsByModel = new WeakMap<Fitted, IdMaps>();
  * Manual: Matrix factorization, in `perpetuum/docs/reference/matrix-factorization.md`.
  */
 export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
-  /** Results of the training: objective, metrics, convergence and notes. */
-  readonly summary: FitSummary;
   readonly #fitted: Fitted<MfFacts>;
   readonly #sides: IdMaps;
   readonly #options: FitOptions;
   #rowModel: RowModel<number> | undefined;
 
   constructor(fitted: Fitted, sides: IdMaps, options: FitOptions) {
-    this.summary = fitted.summary;
     this.#fitted = registerFitted(this, fitted) as Fitted<MfFacts>;
     this.#sides = sides;
     idsByModel.set(fitted, sides);
@@ -215,26 +206,6 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
   /** Number of iterations, epochs or boosting rounds of the fit. */
   get nIter(): number {
     return countIterations(this.#fitted);
-  }
-
-  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
-  get params(): Hyperparameters {
-    return getEstimator(this).params;
-  }
-
-  /** Returns the hyperparameters, as the class that fitted this model takes them. */
-  getParams(): Hyperparameters {
-    return copyParams(this);
-  }
-
-  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<MatrixFactorizationModel<Item>> {
-    return getEstimator<MatrixFactorizationModel<Item>>(this).clone(changes);
-  }
-
-  /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
-    return saveFitted(directory, this.#fitted, options);
   }
 
   /**
@@ -327,7 +298,10 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
 }
 
 declareNoOptions(MatrixFactorizationModel, ['predictOne']);
-declareAbortable(MatrixFactorizationModel, ['predict', 'save']);
+// oxlint-disable-next-line no-unused-vars -- merged declarations must have the same type parameters
+export interface MatrixFactorizationModel<Item extends Id | bigint = Id> extends BaseModel {}
+addBaseMembers(MatrixFactorizationModel);
+declareAbortable(MatrixFactorizationModel, ['predict']);
 
 /** Selects ratings of items that the model knows, and subtracts its offset. */
 function selectKnownRatings(

@@ -9,14 +9,10 @@ import {
 import { findFitted, saveFitted, type FitSummary } from './fitted.ts';
 import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts';
 
-/** The members that fitted models share. */
-export interface FittedModel {
+/** The members that all fitted models have. */
+export interface BaseModel {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
-  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
-  readonly featureNamesIn: readonly string[];
-  /** Number of input columns that the model uses. */
-  readonly nFeaturesIn: number;
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
   readonly params: Hyperparameters;
   /** Returns the hyperparameters, as the class that fitted this model takes them. */
@@ -27,15 +23,17 @@ export interface FittedModel {
   save(directory: string | URL, options?: AbortOptions): Promise<void>;
 }
 
-const members: FittedModel = {
+/** The members that fitted models of rows share. */
+export interface FittedModel extends BaseModel {
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  readonly featureNamesIn: readonly string[];
+  /** Number of input columns that the model uses. */
+  readonly nFeaturesIn: number;
+}
+
+const baseMembers: BaseModel = {
   get summary() {
     return findFitted(this)!.summary;
-  },
-  get featureNamesIn() {
-    return listFeatureNames(findFitted(this) as never);
-  },
-  get nFeaturesIn() {
-    return this.featureNamesIn.length;
   },
   get params() {
     return getEstimator(this).params;
@@ -51,6 +49,15 @@ const members: FittedModel = {
   },
 };
 
+const members: Omit<FittedModel, keyof BaseModel> = {
+  get featureNamesIn() {
+    return listFeatureNames(findFitted(this) as never);
+  },
+  get nFeaturesIn() {
+    return this.featureNamesIn.length;
+  },
+};
+
 /** Gives `target` the getters and methods of `source` that it lacks. Like those of a class, they are not enumerable. */
 export function addMembers<Target extends object>(target: Target, source: object): Target {
   for (const [name, member] of Object.entries(Object.getOwnPropertyDescriptors(source)))
@@ -60,5 +67,8 @@ export function addMembers<Target extends object>(target: Target, source: object
 }
 
 /** The constructor of the class must call `registerFitted`. */
+export const addBaseMembers = ({ prototype }: { readonly prototype: BaseModel }): void =>
+  void addMembers(prototype, baseMembers);
+
 export const addFittedMembers = ({ prototype }: { readonly prototype: FittedModel }): void =>
-  void addMembers(prototype, members);
+  addBaseMembers({ prototype: addMembers(prototype, members) });

@@ -44,6 +44,15 @@ export const isChoice = (name: string, { by }: Setting): boolean =>
 export const isConverted = ({ source, by, unit }: Setting): boolean =>
   unit !== undefined && (by !== undefined || source === 'default');
 
+/** The settings as a replay has them. */
+export const toReplayed = (settings: SettingMap): SettingMap =>
+  Object.fromEntries(
+    Object.entries(settings).map(([name, setting]) => [
+      name,
+      { ...setting, source: 'replay', ...(setting.source === 'default' && { by: 'default' }) },
+    ]),
+  );
+
 /** A replayed setting that is no option, for the stages that all models share. */
 export const getReplayed = (request: { readonly replayed?: Settings | undefined }, name: string) =>
   request.replayed?.options[name]?.value;
