@@ -178,25 +178,6 @@ test('a call that changes the model gets a fit to its batch, and a warning', asy
   assert.match(String(updated.summary.notes), 'fitted to this batch alone');
 });
 
-test('a forest adds trees in proportion to the batch', async () => {
-  const first = await fit(
-    'RandomForestRegressor',
-    { nEstimators: 20 },
-    drawRows(400, toNumber),
-    'y',
-  );
-  const countTrees = async (rows: number) => {
-    const { summary } = await fit(
-      'RandomForestRegressor',
-      { warmStart: first },
-      drawRows(rows, toNumber),
-      'y',
-    );
-    return summary.settings.options.nEstimators.value;
-  };
-  assert.equal([await countTrees(40), await countTrees(200)], [22, 30]);
-});
-
 test('metric learning keeps its model for a batch without two rows of a class', async () => {
   const X = Array.from({ length: 90 }, (_, i) => ({
     a: (i % 3) + Math.sin(i),

@@ -87,6 +87,8 @@ export async function choosePenalty<Read extends WithData>(
   const gain = formatGain(standings);
   if (gain === undefined) return setup;
   const change = standings.best!.candidate;
-  const note = msg`using ${formatPenalty(change)}: ${gain}`;
+  // An update that gives the batch only its share keeps the saved penalty.
+  const scope = context.request.from ? ' for a fit to the batch alone' : '';
+  const note = msg`using ${formatPenalty(change)}${scope}: ${gain}`;
   return applyChoice(setup, { source: 'trial', by: 'penalty', options: change, note });
 }

@@ -38,13 +38,10 @@ function applyUpdateDefaults<Read extends WithData>(
 ): TrainingSetup<Read> {
   const { data } = setup.read;
   if (model.updateDefaults === undefined || data.kind !== 'samples') return setup;
-  const defaults = model.updateDefaults(from!, { data, options: setup.options });
-  const open = Object.entries(defaults).filter(([name]) => !isFixed(sources, name));
-  return applyChoice(setup, {
-    source: 'rule',
-    by: 'added-trees',
-    options: Object.fromEntries(open),
-  });
+  const options = model.updateDefaults(from!, { data, options: setup.options });
+  // These values suit only each other.
+  if (Object.keys(options).some((name) => isFixed(sources, name))) return setup;
+  return applyChoice(setup, { source: 'rule', by: 'added-trees', options });
 }
 
 /** The settings show the saved model's value of an option that cannot change, since that is the one in effect. */

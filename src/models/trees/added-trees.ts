@@ -6,7 +6,7 @@ import { weightOf } from '../core/prepare/sample-weights.ts';
 
 /** The saved trees keep a tenth of the votes, however large the batch is. */
 const maxGrowth = 10;
-const maxTrees = 10_000;
+export const maxTrees = 10_000;
 
 /** A batch that may be all rows completes a forest that has fewer than the default number of trees. */
 export function countUpdatedTrees(

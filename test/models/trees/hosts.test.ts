@@ -152,6 +152,20 @@ test('trees: a warm start gives the same model on two hosts as on one', async ()
   }
 });
 
+test('forests: the leaves take a batch alike on one host and on three', async () => {
+  for (const [label, options] of [
+    ['price', '--sample-weight w'],
+    ['kind', '--class-weight balanced'],
+  ] as const) {
+    const out = join(folder, `leaves-${label}`);
+    const first = await train(`${grow(onTable(label, options))} --out ${out}`, [1]);
+    const update = `random-forest ${onTable(label, options, other)} --warm-start ${out}`;
+    const updated = await train(update, [1]);
+    assert.not.equal(updated, first);
+    assert.equal(await train(update, [1, 2, 1]), updated);
+  }
+});
+
 test('boosting: checkpointed scores are redistributed to different hosts', async () => {
   const line = boost(onTable('grade', '--task ranking --group query'));
   const { done, states } = await takeAllCheckpoints(line, { threads: [1, 2] });

@@ -39,7 +39,10 @@ export type ScalingAxes = {
 };
 
 /** The batch of a warm start. `fitted`: the columns that have just got a scale. */
-export type WarmBatch = Pick<TrainRequest<Samples>, 'data' | 'newColumns' | 'isIncremental'> & {
+export type WarmBatch = Pick<
+  TrainRequest<Samples>,
+  'data' | 'options' | 'newColumns' | 'isIncremental'
+> & {
   /** False if the saved model has the option `standardize` off. */
   readonly mayStandardize: boolean;
   readonly fitted: ReadonlySet<number>;

@@ -69,7 +69,7 @@ export function computeBatchShare(update: Update): number {
 }
 
 export function sayShare({ say }: Session, share: number, advice: Message = ''): void {
-  const kept = `${Number((100 * share).toPrecision(2))}% of the update is kept`;
+  const kept = `the batch gets ${Number((100 * share).toPrecision(2))}% of the weight`;
   say?.(msg`warm start: validation rows show no clear gain, so ${kept}${advice}`);
 }
 
@@ -84,6 +84,6 @@ export function chooseUpdateShare(
 ): number {
   if (showsChange(update, folds, update.data.classes.length > 0)) return 1;
   const share = computeBatchShare(update);
-  sayShare(session, share, msg`; --${option} keeps all`);
+  sayShare(session, share, msg`; --${option} keeps the whole update`);
   return share;
 }

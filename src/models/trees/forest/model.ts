@@ -10,7 +10,7 @@
 // With a bootstrap, the objective is the out-of-bag error: every row is predicted by the trees that were grown without
 // it. Otherwise it is the training error. For classes it is the share of wrong rows, for numbers the mean squared error.
 // A warm start keeps the model's trees and adds others until there are --n-estimators; on other rows, its out-of-bag error
-// is that of the added trees. With several targets, each tree grows for all of them (multi-target.ts), and the objective is
+// is that of the added trees. By default, a small batch goes to the saved leaves instead (update-leaves.ts). With several targets, each tree grows for all of them (multi-target.ts), and the objective is
 // the sum of their errors.
 import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -37,7 +37,7 @@ import {
   randomForestOptions,
   type ForestOptions,
 } from './options.ts';
-import { countUpdatedTrees } from '../added-trees.ts';
+import { chooseForestUpdate, updateLeaves } from './update-leaves.ts';
 import { resolveForest } from './resolve.ts';
 import { trainForest, type ForestFacts } from './train.ts';
 
@@ -92,8 +92,8 @@ const common = {
   },
   needs: estimateForestBytes,
   state: validateStoredTrees,
-  updateDefaults: countUpdatedTrees,
-  axes: () => ({ remap: remapTrees }),
+  updateDefaults: chooseForestUpdate,
+  axes: () => ({ remap: remapTrees, adapt: updateLeaves }),
   sampleWeights: treeWeights,
   predict: predictTrees,
   explain,

@@ -7,6 +7,7 @@ import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
 import { requireClasses, resolveTask } from '../../core/prepare/labels.ts';
+import { countClassRows } from '../../core/prepare/label-values.ts';
 import { classMetadata } from '../../core/define.ts';
 import type { Session, TrainRequest, ColumnFacts, TargetsFacts } from '../../core/model.ts';
 import { run } from '../../core/train/run.ts';
@@ -56,9 +57,28 @@ export type ForestFacts = ColumnFacts &
     readonly outOfBag?: OutOfBag;
     /** See `hashSampling`. Absent if the trees were grown on different rows. */
     readonly samplingHash?: number;
+    /** With class weights: the sample weight of each class in all rows so far. */
+    readonly classTotals?: readonly number[];
+    /** Only on the model that an update starts from: its leaves have taken the batch. */
+    readonly hasUpdatedLeaves?: boolean;
   };
 
 export type ForestRequest = TrainRequest<Samples, ForestOptions, ForestFacts>;
+
+/** The fact `classTotals`, after a training on `data`. All hosts must call this. */
+export async function sumClassTotals(
+  { host: { arena }, world }: Session,
+  {
+    data,
+    from,
+    classWeight,
+  }: Pick<ForestRequest, 'data' | 'from'> & Pick<ForestOptions, 'classWeight'>,
+): Promise<Pick<ForestFacts, 'classTotals'>> {
+  if (classWeight === 'none' || data.classes.length === 0) return {};
+  const totals = await countClassRows(data, { arena, world }, countWeights(arena, data));
+  const earlier = from?.facts.classTotals ?? [];
+  return { classTotals: totals.map((total, k) => Math.fround(total + (earlier[k] ?? 0))) };
+}
 
 /** Metadata of the trees that predict the label of `data`. */
 const targetMetadata = (data: Samples) => ({
@@ -115,12 +135,11 @@ async function growForest(
   return { run: result, options, grown, trees, nodes, words, bags };
 }
 
-/** The number of trees after the training. `--n-estimators` includes those of a warm start's model, `before`. */
-function countTrees(
-  session: Session,
-  { before, trees, maxIter }: Readonly<Record<'before' | 'trees' | 'maxIter', number>>,
-): number {
-  if (before < trees) return Math.min(trees, before + maxIter);
+/** The number of trees after the training. `--n-estimators` includes those of a warm start's model. */
+function countTrees(session: Session, { from, options, maxIter = Infinity }: ForestRequest) {
+  const before = from?.facts.trees ?? 0;
+  if (before < options.nEstimators) return Math.min(options.nEstimators, before + maxIter);
+  if (from?.facts.hasUpdatedLeaves) return before;
   const what = `the model already has ${before} trees, so none are added for these rows`;
   session.warn(msg`${what}: use --n-estimators ${2 * before} to add as many`);
   return before;
@@ -211,7 +230,7 @@ async function shareRows(
 
 /** Checks the request and bins its rows. Returns the options that all shapes share, and a function that grows a forest. */
 export async function prepareForest(session: Session, request: ForestRequest) {
-  const { data, options: userOptions, from, maxIter = Infinity } = request;
+  const { data, options: userOptions, from } = request;
   const { targets } = data;
   const several = targets && (await writeTargets(session, data, userOptions.scaleTargets));
   const task = targets ? inferCommonTask(targets) : resolveTask(data, userOptions.task);
@@ -233,13 +252,13 @@ export async function prepareForest(session: Session, request: ForestRequest) {
     isSharded,
   });
   const first = locateWarmStartTrees(from);
-  const before = first?.trees ?? 0;
   const facts = {
     task,
     features: data.columns,
     link: 'votes',
     offset: 0,
     ...encoded?.facts,
+    ...(await sumClassTotals(session, { ...request, ...userOptions })),
     ...(hasSameRows && { samplingHash }),
   } as const;
   const unsized: Omit<GrowOptions, 'room' | 'maxFeatures' | 'minWeight'> = {
@@ -252,7 +271,7 @@ export async function prepareForest(session: Session, request: ForestRequest) {
     hasSameRows,
     hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
     several,
-    trees: countTrees(session, { before, trees: userOptions.nEstimators, maxIter }),
+    trees: countTrees(session, request),
   };
   const rows = isSharded ? Math.max(countLocalRows(data), local.draws) : data.rows;
   const limit = { ...largestForest({ data, options: unsized }), reservedBytes: sampleBytes ?? 0 };
