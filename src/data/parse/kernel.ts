@@ -1,5 +1,6 @@
 // Runs a parse kernel on a range of lines, and decodes its results: the line and column of a violation, and the label
 // texts.
+import type { Slab } from './slabs.ts';
 import { limits } from '../../base/limits.ts';
 import { assert } from '../../base/assert.ts';
 import { parseErrorCode, type Violation } from './codes.ts';
@@ -21,6 +22,8 @@ export type ParseProgress = { -readonly [Field in keyof ParseResult]: ParseResul
   last: number;
   /** Column statistics, when a table is being profiled. */
   profile?: ProfileAccumulator;
+  /** The cells so far, when a table is being copied. */
+  slabs?: Slab[];
 };
 
 export function createParseProgress(): ParseProgress {

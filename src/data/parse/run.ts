@@ -38,7 +38,7 @@ import { addTextCounts } from './text-counts.ts';
 import { runSteps } from './steps.ts';
 import { blankSkippedLines } from './skip-rules.ts';
 import { segmentLines } from './segment-words.ts';
-import { copyDeclared, createCopyPass } from '#node/data/parse/copy';
+import { copyDeclared, createCopyPass, packSlabs } from '#node/data/parse/copy';
 
 type TableTask = ParseTask & { readonly rules: CopyRules | ProfileRules | WordsRules | TableRules };
 
@@ -96,7 +96,8 @@ async function parse(thread: LoaderThread, task: ParseTask): Promise<ParseResult
   } else await readTypedRatings({ thread, task, done });
   // A chunk that is only measured will be read again.
   if (task.keep?.last !== 0) addProgress(source.control, source.chunkBytes);
-  const { last: _, profile, ...result } = done;
+  const { last: _, profile, slabs, ...result } = done;
+  if (slabs) return { ...result, batches: packSlabs(slabs) };
   return profile === undefined
     ? result
     : { ...result, pieces: [toProfileBlock(profile, done.rows)] };

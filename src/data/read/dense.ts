@@ -1,5 +1,6 @@
 // Reads a table of text into memory in two passes: the profile of training decides the types, and parse/copy.ts keeps the cells.
 import { sumBy, upTo } from '../../base/lists.ts';
+import { limits } from '../../base/limits.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { listOptions } from '../../base/message.ts';
 import type { NumberColumn } from '../columns/batch.ts';
@@ -140,6 +141,9 @@ export function describeOrigin(
 /** Text that is this many times the limit is refused without a pass over it. */
 const TEXT_PER_TABLE_BYTE = 4;
 
+/** Making a column of a batch costs about as much as parsing this much text, so a task of a wide table reads several chunks. */
+const TASK_BYTES_PER_COLUMN = 2048;
+
 const estimateColumnBytes = ({ rows, many, dated, textBytes }: ColumnStats) =>
   8 * rows + (many || dated ? textBytes : 0);
 
@@ -187,7 +191,11 @@ export async function readDenseTable(
     needs[stats.at] =
       used | numbers | (isStoredAsNumbers(stats, type, isConverted) ? exact : dates | spelled);
   const plans = createTablePlans(probes, (form) => ({ kind: 'copy', needs, codes: [], ...form }));
-  const { files: parsed, rowCounts } = await parseFiles(session, plans);
+  const together = Math.ceil((fields.length * TASK_BYTES_PER_COLUMN) / limits.chunkBytes);
+  const { files: parsed, rowCounts } = await parseFiles(
+    session,
+    plans.map(({ probe, rules }) => ({ probe, rules, together })),
+  );
   const packed = parsed.map(({ results }) => results.flatMap(({ batches = [] }) => batches));
   const { types, files } = await runCooperatively(
     openBatches(packed, fields, { noRows, codes, options }),

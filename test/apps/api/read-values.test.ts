@@ -396,4 +396,19 @@ test('--keep finds an element of a JSON string that spells a vector, by name or 
   }
 });
 
+test('a wide table, whose chunks have few rows, is read with all its values', async () => {
+  const cells: ((row: number, column: number) => number | string | Date | null)[] = [
+    () => prng.uniform() * 1e-3,
+    (row) => (row < 20 ? null : row / 8),
+    (row, column) => (row % 7 === 0 ? null : `größe ${(row * column) % 5}`),
+    (row) => (row < 20 ? null : new Date(Date.UTC(2020, 0, row))),
+    (row) => (row < 20 ? null : `late ${row}`),
+  ];
+  const names = upTo(12_000).map((column) => `c${column}`);
+  const rows = upTo(30).map((row) => names.map((_, column) => cells[column % 5]!(row, column)));
+  const format = (cell: unknown) => (cell instanceof Date ? cell.toISOString().slice(0, 10) : cell);
+  const path = write('wide.csv', [names.join(), ...rows.map((row) => row.map(format).join())]);
+  deepStrictEqual([...(await read(path))].map(Object.values), rows);
+});
+
 test.run();

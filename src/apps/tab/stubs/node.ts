@@ -50,7 +50,7 @@ export const { reduceScatter } =
   stubModule<typeof import('../../../models/core/parallel/reduce-scatter.ts')>();
 export const { buildPageData } =
   stubModule<typeof import('../../../models/topics/shared/report/page-data.ts')>();
-export const { copyDeclared, createCopyPass } =
+export const { copyDeclared, createCopyPass, packSlabs } =
   stubModule<typeof import('../../../data/parse/copy.ts')>();
 export const { routeRatings, updateRatings } =
   stubModule<typeof import('../../../data/parse/route-ratings.ts')>();
