@@ -87,6 +87,8 @@ async function timeMethods({ P, folder, time, timeRow }: Context, model: Model, 
   for (const name of listPresent(batchMethods)) await time(name, () => model[name]!(rows));
   for (const name of listPresent(rowMethods)) await timeRow(name, () => model[name]!(row));
   if (model.shapValues) await time('shapValues', () => model.shapValues!(rows.slice(0, 2)));
+  for (const name of listPresent(['predict', 'shapValues']))
+    await timeRow(`${name} of one row`, () => model[name]!([row]));
   if (model.explain) await time('explain', () => model.explain!());
   const path = join(folder, 'model');
   if (await time('save', async () => (await model.save!(path), true)))

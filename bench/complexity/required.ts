@@ -2,7 +2,7 @@
 // On the axes `categories` and `words`, the rows grow too.
 export const required: readonly (readonly [RegExp, string])[] = [
   [
-    /^(KNeighbors\w+|NearestNeighbors|H?DBSCAN|UMAP): \w+One, by (categories|words)/,
+    /^(KNeighbors\w+|NearestNeighbors|H?DBSCAN|UMAP): \w+(One| of one row), by (categories|words)/,
     'an exact search visits the stored rows',
   ],
   [
@@ -16,6 +16,10 @@ export const required: readonly (readonly [RegExp, string])[] = [
   [
     /^SVC: (fit|predict\w*|decisionFunction|score|report), by (categories|words)/,
     'a row is compared with each landmark, and those grow with the rows',
+  ],
+  [
+    /^(Ridge|Lasso|PoissonRegressor|LogisticRegression|LinearSVC): shapValues of one row, by words/,
+    'the result has a value for each word',
   ],
   [/^Autoencoder: (fit|score), by (categories|words)/, 'each row is reconstructed in every column'],
   [/^a used map|^a dropped map: readTable/, 'each key is a column; larger tables are refused'],

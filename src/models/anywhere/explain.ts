@@ -10,7 +10,7 @@ import type { Contributions, ScoreUnit } from '../explain/explanation.ts';
 import { listFields, type Field } from '../explain/fields.ts';
 import { averagePaths, drawPaths, walkPaths } from '../explain/shapley-paths.ts';
 import { fromDisplayValue } from '../explain/units.ts';
-import { computeContributions, type LinearModel } from '../linear/shared/linear-model.ts';
+import { createContributions, type LinearModel } from '../linear/shared/linear-model.ts';
 import { calibrateScores, explainUncalibrated } from '../linear/svm/calibrated.ts';
 import { isLogarithmic, type RegressionLoss } from '../metrics/losses.ts';
 import { createTensorLookup } from '../store/tensors.ts';
@@ -88,7 +88,7 @@ function explainLinear(saved: Saved): RowExplainer {
     needsBackground: facts.seen === undefined,
     explain(row, classIndex, background) {
       const means = facts.seen?.means ?? average(background);
-      const { mean, adds } = computeContributions({ lines, classIndex, means }, fields, row);
+      const { mean, adds } = createContributions({ lines, classIndex, means }, fields)(row);
       return toSteps({ mean: mean + getLabelOffset(facts), adds });
     },
   };

@@ -50,12 +50,13 @@ export function createWordEncoder({ words, rarity, cut, separator, to }: WordsCo
     }
     let squares = 0;
     for (const [index, count] of counts) {
-      const weight = rarity === undefined ? count : (1 + Math.log(count)) * rarity[index]!;
+      const weight =
+        rarity === undefined ? count : (1 + Math.log(count)) * Math.fround(rarity[index]!);
       squares += weight ** 2;
       x[to + index] = weight;
       written.push(to + index);
     }
-    const length = rarity === undefined ? 1 : Math.sqrt(squares);
-    for (const index of counts.keys()) x[to + index]! /= length;
+    const inverse = rarity === undefined ? 1 : 1 / Math.sqrt(squares);
+    for (const index of counts.keys()) x[to + index]! *= inverse;
   };
 }

@@ -263,6 +263,9 @@ async function train(session: Session, request: Request): Promise<FitResult<Baye
   };
 }
 
+/** The tables of the models that answer small batches, by their facts. Filling one takes a logarithm for each word and class. */
+const servedTables = new WeakMap<object, Float64Array>();
+
 export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
   name: 'naive-bayes',
   summary: 'Gaussian, multinomial or Bernoulli naive Bayes',
@@ -332,7 +335,10 @@ export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
   async predict(session, trained, data) {
     const { facts } = trained;
     const table = allocateArray(session.host, f64(countTableCells(facts)));
-    fillTable(facts, viewStatistics(session.host.arena, trained), table);
+    const known = servedTables.get(facts);
+    if (known) table.set(known);
+    else fillTable(facts, viewStatistics(session.host.arena, trained), table);
+    if (!known && session.isInline) servedTables.set(facts, table.slice());
     const options = { ...toReading(facts, facts), table: table.byteOffset };
     const stepNs = countEntries(data) * (2 + options.K / 2);
     const result = await runPass(session, bayesScores, { data, options, stepNs });

@@ -1,5 +1,6 @@
 // Columns of a file, called fields, for explanations. A field may be several columns of the data, one per category.
 import { formatDay, monthNames } from '../../base/format-day.ts';
+import { upTo } from '../../base/lists.ts';
 import type { FeatureColumn } from '../../engine/dataset/schema.ts';
 import type { SampleFacts } from '../core/model/facts.ts';
 
@@ -29,7 +30,7 @@ function listDataColumns(feature: FeatureColumn): readonly number[] {
   return missing === undefined ? columns : [...columns, missing];
 }
 
-/** `eachWord`: each word of a text is a field of its own. */
+/** `eachWord`: each word of a text is a field of its own. `only`: the columns of the data whose fields are wanted, ascending. */
 export function listFields(
   {
     schema,
@@ -39,10 +40,11 @@ export function listFields(
     base,
   }: Pick<SampleFacts, 'schema' | 'columnNames' | 'features' | 'base' | 'columnOffsets'>,
   eachWord: boolean,
+  only?: readonly number[],
 ): readonly Field[] {
   if (schema === undefined) {
     const offsets = new Map(columnOffsets?.map(({ column, offset }) => [column, offset]));
-    return Array.from({ length: features }, (_, column): Field => {
+    return (only ?? upTo(features)).map((column): Field => {
       const [name, offset] = [columnNames[column] ?? String(column + base), offsets.get(column)];
       if (offset === undefined) return { name, columns: [column] };
       return {
@@ -52,16 +54,23 @@ export function listFields(
       };
     });
   }
+  const wanted = only && new Set(only);
   return schema.features
     .filter(({ aside }) => !aside)
     .flatMap((feature): readonly Field[] => {
       const name = schema.named && feature.name !== '' ? feature.name : String(feature.at);
+      const { to } = feature;
       if (feature.kind !== 'words' || !eachWord) {
-        return [{ name, columns: listDataColumns(feature), feature }];
+        const columns = listDataColumns(feature);
+        return wanted && !columns.some((column) => wanted.has(column))
+          ? []
+          : [{ name, columns, feature }];
       }
-      return feature.words.map((word, i) => ({
-        name: `${name}:${word}`,
-        columns: [feature.to + i],
+      const { words } = feature;
+      const columns = only?.filter((column) => column >= to && column < to + words.length);
+      return (columns ?? listDataColumns(feature).slice(0, words.length)).map((column) => ({
+        name: `${name}:${words[column - to]}`,
+        columns: [column],
         feature,
       }));
     });

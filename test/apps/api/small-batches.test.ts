@@ -62,6 +62,25 @@ test('a small batch with an unknown category does not visit the vocabulary', asy
   }
 });
 
+test('a small batch of texts gives the bits of a large one, and does not visit the vocabulary', async () => {
+  const odd = `don't Größe ΟΔΟΣ İstanbul 東京都に住む ｆｕｌｌ e\u0301té 3.5 a-b x_y 😀 NA "q" plain words \n ; ,`;
+  const words = odd.split(' ');
+  const write = (i: number) =>
+    Array.from({ length: i % 9 }, (_, k) => words[(i * (k + 3) + k * k) % words.length]).join(' ');
+  const texts = rows.map(({ x, y }, i) => ({ x, y, note: write(i), tags: write(i + 4) }));
+  for (const more of [{}, { tfIdf: true }, { tfIdf: true, phrases: true }]) {
+    for (const Classifier of [LogisticRegression, GradientBoostingClassifier]) {
+      const table = { text: ['note'], tags: ['tags'], ...more };
+      const model = await new Classifier({ threads: 1, table }).fit(texts.slice(60), 'y');
+      const expected = (await model.predictProba(texts)).slice(0, 100);
+      await model.predictProba(texts.slice(1, 2));
+      for (const feature of findFitted(model)!.facts.schema!.features.slice(1))
+        Object.defineProperty(feature, 'words', { get: () => assert.unreachable('is read') });
+      assert.equal(await model.predictProba(texts.slice(0, 100)), expected);
+    }
+  }
+});
+
 test('every pass that is called without a run gives the bits of a large batch', async () => {
   const X = rows.map((_, i) => Array.from({ length: 13 }, (_, j) => Math.sin(i * (j + 1))));
   const [numbers, labels] = [X.map(([a, b]) => a! * b! + a!), rows.map(({ y }) => y)];

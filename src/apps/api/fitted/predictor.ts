@@ -439,7 +439,7 @@ export class Predictor<P> {
     const values = findOffsets(X, this.fitted, options);
     if (!isOneRecord || values.offsets) return this.#withInput({ X, values }, { signal }, explain);
     // Loading a table would take longer than explaining its only row.
-    const row = Float64Array.from((this.#encode ??= createEncoder(fitted.facts))(X[0]));
+    const row = new Float64Array((this.#encode ??= createEncoder(fitted.facts))(X[0]));
     return withModelOnHost(
       { fitted, options: addSignal(this.options, signal) },
       (session, trained) =>

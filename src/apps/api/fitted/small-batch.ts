@@ -31,14 +31,15 @@ export function isSmallBatch(fitted: Fitted, X: InputData['X']): boolean {
   );
 }
 
-/** Returns a test for the cells that cannot be an error: numbers, truth values and categories, known or not. */
+/** Returns a test for the cells that cannot be an error: numbers, truth values, texts and categories, known or not. */
 function createPlainCellTest(feature: FeatureColumn): (cell: unknown) => boolean {
   if (feature.part || feature.aside || 'offset' in feature) return () => false;
   if (feature.kind === 'truth') return (cell) => cell === null || typeof cell === 'boolean';
   if (feature.kind === 'number')
     return (cell) =>
       cell === null || (typeof cell === 'number' && Number.isFinite(Math.fround(cell)));
-  return (cell) => cell === null || (typeof cell === 'string' && 'categories' in feature);
+  const isText = 'categories' in feature || feature.kind === 'words';
+  return (cell) => cell === null || (typeof cell === 'string' && isText);
 }
 
 function dropThresholds(feature: FeatureColumn): FeatureColumn {

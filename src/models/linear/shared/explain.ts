@@ -2,7 +2,7 @@
 import { maxBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
-import type { Session, TrainedModel, ColumnFacts } from '../../core/model.ts';
+import type { Session, TrainedModel, ColumnFacts, SampleFacts } from '../../core/model.ts';
 import type { Explainer, RankedField } from '../../explain/explanation.ts';
 import { listFields, type Field } from '../../explain/fields.ts';
 import { computeLocalFeatureStats } from '../../core/prepare/feature-stats.ts';
@@ -12,7 +12,8 @@ import {
   createClassifierModel,
   getColumnMoments,
   createExplainedModel,
-  computeContributions,
+  copyLinearModel,
+  createContributions,
   computeLinearScores,
   type LinearModel,
   type ColumnMoments,
@@ -39,24 +40,8 @@ function computeImportance(model: ExplainedModel, { columns, feature }: Field): 
   return Math.sqrt(Math.max(0, sum((weight, moment) => weight ** 2 * moment.mean) - mean ** 2));
 }
 
-/** `data` supplies the distribution of the columns if the model does not store it. */
-export function explainLinearModel(
-  { host }: Session,
-  { facts }: TrainedModel<ColumnFacts & LinearFacts>,
-  {
-    linear,
-    classIndex,
-    data,
-  }: {
-    readonly linear: LinearModel;
-    readonly classIndex: number;
-    readonly data: Samples | undefined;
-  },
-): Explainer {
-  const model = createExplainedModel(linear, classIndex, {
-    facts,
-    seen: facts.seen ?? (data && computeLocalFeatureStats(host, data)),
-  });
+function createExplainer(model: ExplainedModel, facts: SampleFacts): Explainer {
+  const { lines: linear, classIndex } = model;
   const allFields = listFields(facts, true);
   const importances = allFields.map((field) => computeImportance(model, field));
   const [totalImportance, maxImportance] = [
@@ -97,8 +82,37 @@ export function explainLinearModel(
       return { ...effects, minor: isMinor(field, effects.effect.scoreChange) };
     },
     curveOf: (field) => computePartialDependence(model, field),
-    sharesOf: (row) => computeContributions(model, fields, row),
+    sharesOf: createContributions(model, fields),
   };
+}
+
+/** Each model's latest explainer, by its facts: a service explains one row after the other. */
+const latestExplainers = new WeakMap<object, { classIndex: number; explainer: Explainer }>();
+
+/** `data` supplies the distribution of the columns if the model does not store it. */
+export function explainLinearModel(
+  { host }: Session,
+  { facts }: TrainedModel<ColumnFacts & LinearFacts>,
+  {
+    linear,
+    classIndex,
+    data,
+  }: {
+    readonly linear: LinearModel;
+    readonly classIndex: number;
+    readonly data: Samples | undefined;
+  },
+): Explainer {
+  const seen = facts.seen ?? (data && computeLocalFeatureStats(host, data));
+  const latest = seen === facts.seen ? latestExplainers.get(facts) : undefined;
+  if (latest?.classIndex === classIndex) return latest.explainer;
+  const lines = copyLinearModel(linear, facts.features);
+  const explainer = createExplainer(
+    createExplainedModel(lines, classIndex, { facts, seen }),
+    facts,
+  );
+  if (seen === facts.seen) latestExplainers.set(facts, { classIndex, explainer });
+  return explainer;
 }
 
 const logOddsLabels = { scoreLabel: 'log odds of', unit: 'log odds' } as const;

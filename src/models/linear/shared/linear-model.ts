@@ -1,7 +1,7 @@
 // For explanations: the scores of a linear model, and how they move when cells of typical rows are changed.
 import { isLogarithmic, type RegressionLoss } from '../../metrics/losses.ts';
 import type { Session, SampleFacts, FeatureStats } from '../../core/model.ts';
-import type { ScoreUnit } from '../../explain/explanation.ts';
+import type { Contributions, ScoreUnit } from '../../explain/explanation.ts';
 import type { Estimate, Field } from '../../explain/fields.ts';
 import { logOddsSecant, meanLogOddsGradient, computeLogOdds } from '../../explain/odds.ts';
 import { drawTypicalRows } from '../../explain/typical.ts';
@@ -101,25 +101,54 @@ export const computeLinearScores = (
 export const selectExplainedScore = (scores: readonly number[], classIndex: number) =>
   scores.length === 1 ? scores[0]! : computeLogOdds(scores, classIndex);
 
-/** Contributions of a row's cells to its explained score, compared with a row that has the mean in each column. */
-export function computeContributions(
+/**
+ * Returns a function for the contributions of a row's cells to its explained score, compared with a row that has the mean in
+ * each column. It corrects those of a row of zeros, so absent words and categories need no arithmetic.
+ */
+export function createContributions(
   { lines, classIndex, means }: Pick<ExplainedModel, 'lines' | 'classIndex' | 'means'>,
   fields: readonly Field[],
-  row: Float32Array,
-) {
-  const [from, to] = [computeLinearScores(lines, means), computeLinearScores(lines, row)];
-  const factors = lines.outputs === 1 ? [1] : logOddsSecant(from, to, classIndex);
-  const contribution = (column: number) =>
-    factors.reduce(
-      (sum, factor, output) =>
-        sum + factor * lines.getWeight(column, output) * (row[column]! - means[column]!),
-      0,
-    );
+): (row: Float32Array) => Contributions {
+  const { outputs, getWeight } = lines;
+  const from = computeLinearScores(lines, means);
+  // Columns without a field share the last place.
+  const places = new Int32Array(means.length).fill(fields.length);
+  fields.forEach(({ columns }, i) => columns.forEach((column) => (places[column] = i)));
+  const ofZeros = new Float64Array((fields.length + 1) * outputs);
+  for (let j = 0; j < means.length; j++)
+    for (let k = 0; k < outputs; k++)
+      ofZeros[places[j]! * outputs + k]! -= getWeight(j, k) * means[j]!;
+  return (row) => {
+    const [sums, to] = [ofZeros.slice(), from.map((_, k) => lines.getIntercept(k))];
+    for (let j = 0; j < row.length; j++) {
+      if (row[j] === 0) continue;
+      for (let k = 0; k < outputs; k++) {
+        const term = getWeight(j, k) * row[j]!;
+        sums[places[j]! * outputs + k]! += term;
+        to[k]! += term;
+      }
+    }
+    const factors = outputs === 1 ? [1] : logOddsSecant(from, to, classIndex);
+    return {
+      mean: selectExplainedScore(from, classIndex),
+      adds: fields.map((_, i) =>
+        factors.reduce((sum, factor, k) => sum + factor * sums[i * outputs + k]!, 0),
+      ),
+    };
+  };
+}
+
+/** A copy of the first `columns` weights, which outlives the host's memory. */
+export function copyLinearModel(linear: LinearModel, columns: number): LinearModel {
+  const { outputs } = linear;
+  const values = Float64Array.from({ length: (columns + 1) * outputs }, (_, at) => {
+    const [j, k] = [Math.floor(at / outputs), at % outputs];
+    return j < columns ? linear.getWeight(j, k) : linear.getIntercept(k);
+  });
   return {
-    mean: selectExplainedScore(from, classIndex),
-    adds: fields.map(({ columns }) =>
-      columns.reduce((sum, column) => sum + contribution(column), 0),
-    ),
+    ...linear,
+    getWeight: (column, output) => values[column * outputs + output]!,
+    getIntercept: (output) => values[columns * outputs + output]!,
   };
 }
 

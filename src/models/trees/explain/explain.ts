@@ -75,8 +75,8 @@ function rankFields(facts: Metadata, { inputs }: TreeSummary): readonly RankedFi
   const shares = new Map<number, number>();
   for (const { feature, gain } of inputs)
     shares.set(feature, (shares.get(feature) ?? 0) + (total > 0 ? gain / total : 0));
-  return listFields(facts, true)
-    .filter(({ columns }) => columns.some((column) => shares.has(column)))
+  const used = [...shares.keys()].sort((a, b) => a - b);
+  return listFields(facts, true, used)
     .map((field): RankedField => {
       const gain = field.columns.reduce((sum, column) => sum + (shares.get(column) ?? 0), 0);
       return { gain, ...field };
