@@ -6,6 +6,7 @@
 //   words, as counts                ─▶   counts of the member's words, or their tf-idf weights
 //
 // The work follows the nonzero values of a row, since a vocabulary has thousands of columns.
+import { memoize } from '../../base/memoize.ts';
 import { configError } from '../../base/errors.ts';
 import { findCategory, indexCategories } from '../../data/cells/categories.ts';
 import {
@@ -120,11 +121,8 @@ class ColumnRoutes {
 const indexOffsets = (facts: Parameters<typeof listOffsets>[0]) =>
   new Map(listOffsets(facts).map(({ column, offset }) => [column, offset]));
 
-function routeColumns(
-  ensemble: SampleFacts,
-  { facts }: StoredMember,
-  inputColumns: readonly number[],
-): ColumnRoutes {
+function routeColumns(ensemble: SampleFacts, member: StoredMember): ColumnRoutes {
+  const [{ facts }, inputColumns] = [member, listInputColumns(member, ensemble.classes.length)];
   const routes = new ColumnRoutes(ensemble.features);
   const skipped = new Set([...inputColumns, findWeightColumn(facts)]);
   const [sharedOffsets, offsets] = [indexOffsets(ensemble), indexOffsets(facts)];
@@ -147,13 +145,18 @@ function routeColumns(
   return routes;
 }
 
+/** Routing visits every word and category, which a small batch cannot afford. */
+const getRoutes = memoize((ensemble: SampleFacts) =>
+  memoize((member: StoredMember) => routeColumns(ensemble, member)),
+);
+
 /** The member's column for each of these shared numeric columns; −1 for one that it lacks. */
 export function findMemberColumns(
   ensemble: SampleFacts,
   member: StoredMember,
   shared: readonly number[],
 ): number[] {
-  const routes = routeColumns(ensemble, member, listInputColumns(member, ensemble.classes.length));
+  const routes = getRoutes(ensemble)(member);
   return shared.map((j) => routes.scalars[routes.scalarIndices[j]!]?.to ?? routes.columns[j] ?? -1);
 }
 
@@ -187,7 +190,7 @@ export function createMemberEncoder(
   writeColumn: ColumnWriter,
 ): (row: Entries, inputs: readonly number[]) => void {
   const inputColumns = listInputColumns(member, ensemble.classes.length);
-  const routes = routeColumns(ensemble, member, inputColumns);
+  const routes = getRoutes(ensemble)(member);
   const { scalars, texts, columns, scalarIndices, codes, textIndices } = routes;
   const offsets = indexOffsets(member.facts);
   const inputOffsets = inputColumns.map((column) => offsets.get(column) ?? 0);

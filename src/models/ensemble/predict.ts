@@ -68,16 +68,24 @@ function mapRows<T>(
   return runCooperatively(steps, signal);
 }
 
+function createScorer({ host }: Session, trained: TrainedModel<SampleFacts>) {
+  const tensors = trained.tensors.map((tensor) => ({
+    name: tensor.name,
+    values: copyTensor(host.arena, tensor),
+  }));
+  return createMarginScorer({ ...trained, tensors })!;
+}
+
+/** The scorers of the members that answer small batches, by their facts. */
+const servedScorers = new WeakMap<object, ReturnType<typeof createScorer>>();
+
 /** The decision function, with a score for each class. */
 async function computeScores(session: Session, trained: TrainedModel<SampleFacts>, data: Samples) {
   const complete = (scores: number[]) => (scores.length === 1 ? [0, ...scores] : scores);
   if (isInFamily(trained, 'network'))
     return (await computeNetMargins(session, trained, data)).map(complete);
-  const tensors = trained.tensors.map((tensor) => ({
-    name: tensor.name,
-    values: copyTensor(session.host.arena, tensor),
-  }));
-  const score = createMarginScorer({ ...trained, tensors })!;
+  const score = servedScorers.get(trained.facts) ?? createScorer(session, trained);
+  if (session.isInline) servedScorers.set(trained.facts, score);
   const { baseMargin } = trained.facts;
   const margins = baseMargin && (await loadBaseMargins(session.host.arena, data, baseMargin));
   return mapRows(session, data, (row, i) =>

@@ -1,4 +1,5 @@
 // Columns of a file, called fields, for explanations. A field may be several columns of the data, one per category.
+import { memoize } from '../../base/memoize.ts';
 import { formatDay, monthNames } from '../../base/format-day.ts';
 import { upTo } from '../../base/lists.ts';
 import type { FeatureColumn } from '../../engine/dataset/schema.ts';
@@ -77,8 +78,9 @@ export function listFields(
 }
 
 /** The indices of `fields`, in the order of the data's columns. */
-export const orderByColumn = (fields: readonly Field[]): readonly number[] =>
-  [...fields.keys()].sort((a, b) => fields[a]!.columns[0]! - fields[b]!.columns[0]!);
+export const orderByColumn = memoize((fields: readonly Field[]): readonly number[] =>
+  [...fields.keys()].sort((a, b) => fields[a]!.columns[0]! - fields[b]!.columns[0]!),
+);
 
 export const formatShort = (x: number, moreDigits = 0) =>
   String(Number(x.toPrecision(4 + moreDigits)));

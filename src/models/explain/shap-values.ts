@@ -1,4 +1,7 @@
 // The SHAP values of every row of a data set, for tree and linear models.
+import { hasMissingEntries } from '../../engine/dataset/rows/absent.ts';
+import { sampleRows, type SampleRow } from '../../engine/dataset/rows/samples.ts';
+import type { EncodedRow } from '../core/predict/sparse-row.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import type { Session } from '../core/model.ts';
@@ -58,7 +61,10 @@ async function explainEachRow(
 ) {
   const order = orderByColumn(fields);
   const { at } = buildRowIndex(host, data, { first: 0, last: data.rows });
-  const row = allocateArray(host, f32(data.columns));
+  const row: Float32Array & EncodedRow = allocateArray(host, f32(data.columns));
+  const range = { first: data.first, last: data.first + data.rows };
+  const isSparse = data.storage === 'csr' && !hasMissingEntries(data);
+  const entries = isSparse ? sampleRows(host.arena, data, range)[Symbol.iterator]() : undefined;
   const work = host.arena.allocate(unpackBytes(data, 0));
   const flat = new Float64Array(data.rows * order.length);
   let baseValue = NaN;
@@ -66,6 +72,7 @@ async function explainEachRow(
     if (i % rowsPerTurn === rowsPerTurn - 1) await nextTurn();
     throwIfAborted(signal);
     unpackRow(host, data, { entry: at + 16 * i, to: row.byteOffset, work });
+    if (entries) row.nonzeros = [...(entries.next().value as SampleRow).indices];
     const { mean, adds } = await sharesOf(row);
     order.forEach((field, j) => (flat[i * order.length + j] = adds[field]!));
     baseValue = mean;

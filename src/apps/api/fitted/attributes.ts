@@ -1,5 +1,6 @@
 // The fitted attributes that several model classes share, with scikit-learn's meanings and shapes. The classes expose
 // them as getters of their prototypes, so one that throws does not affect console.log or spreading.
+import { memoize } from '../../../base/memoize.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
 import type { SampleRow } from '../../../engine/dataset/rows/samples.ts';
@@ -20,15 +21,9 @@ export function throwMissingMember({ model }: Fitted, member: string, remedy: st
 }
 
 /** Computes an attribute once per model, so that a loop may index the getter. */
-export function cachePerModel<T, Facts extends AnyFacts = ColumnFacts & AnyFacts>(
+export const cachePerModel = <T, Facts extends AnyFacts = ColumnFacts & AnyFacts>(
   compute: (fitted: Fitted<Facts>) => T,
-): (fitted: Fitted<Facts>) => T {
-  const cache = new WeakMap<Fitted<Facts>, T>();
-  return (fitted) => {
-    if (!cache.has(fitted)) cache.set(fitted, compute(fitted));
-    return cache.get(fitted)!;
-  };
-}
+): ((fitted: Fitted<Facts>) => T) => memoize(compute);
 
 /** Nearest neighbours and kernel SVMs also have a tensor named `weights`, but with a weight per training row. */
 export const isLinear = ({ facts }: Fitted): boolean =>

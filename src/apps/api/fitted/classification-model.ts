@@ -27,6 +27,7 @@ import type { PredictOneOptions, PredictOptions } from '../options/predict-optio
 import {
   createLeafFinder,
   isLinear,
+  cachePerModel,
   readCoefficients,
   readSetting,
   throwMissingMember,
@@ -55,6 +56,10 @@ function copyRows<T>(
   const { best, classes } = predictions;
   return mapInSteps(best.length, cellCost + classes.length, (row) => read(predictions, row));
 }
+
+const getMarginScorer = cachePerModel((fitted) =>
+  createMarginScorer(addRowReaders(fitted) as typeof fitted),
+);
 
 /** @throws ERR_CONFIG for a support vector machine that was not calibrated, and for an ensemble without probabilities */
 function checkCalibrated(fitted: Fitted): void {
@@ -191,7 +196,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
       return this.#predictor.mapParts(X, checks, async (...part) =>
         (await computeNetMargins(...part)).map(read),
       );
-    const score = createMarginScorer(addRowReaders(fitted) as typeof fitted);
+    const score = getMarginScorer(fitted);
     return (
       score &&
       this.#predictor.mapRowsWithMargins(X, checks, (row, margins) => read(score(row, margins)))

@@ -433,12 +433,15 @@ export class Predictor<P> {
     const explain = (session: Session, trained: TrainedModel, data: Samples) =>
       computeShapValues({ session, ...this.#pairWith(trained) }, { data, label });
     const { fitted } = this;
-    const { schema, scale } = extractPreprocessing('samples', fitted);
+    const like = extractPreprocessing('samples', fitted);
+    const { schema, scale, storage } = like;
     const isOneRecord =
       Array.isArray(X) && X.length === 1 && !isMatrix(X) && hasNamedFeatures(schema);
     const values = findOffsets(X, this.fitted, options);
     if (!isOneRecord || values.offsets) return this.#withInput({ X, values }, { signal }, explain);
     // Loading a table would take longer than explaining its only row.
+    const sparse = storage === 'csr' && (this.#encodeBatch ??= createBatchEncoder(like))(X);
+    if (sparse) return this.#withInput({ X: sparse }, { signal }, explain);
     const row = new Float64Array((this.#encode ??= createEncoder(fitted.facts))(X[0]));
     return withModelOnHost(
       { fitted, options: addSignal(this.options, signal) },

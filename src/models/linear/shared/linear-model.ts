@@ -1,4 +1,5 @@
 // For explanations: the scores of a linear model, and how they move when cells of typical rows are changed.
+import type { EncodedRow } from '../../core/predict/sparse-row.ts';
 import { isLogarithmic, type RegressionLoss } from '../../metrics/losses.ts';
 import type { Session, SampleFacts, FeatureStats } from '../../core/model.ts';
 import type { Contributions, ScoreUnit } from '../../explain/explanation.ts';
@@ -108,7 +109,7 @@ export const selectExplainedScore = (scores: readonly number[], classIndex: numb
 export function createContributions(
   { lines, classIndex, means }: Pick<ExplainedModel, 'lines' | 'classIndex' | 'means'>,
   fields: readonly Field[],
-): (row: Float32Array) => Contributions {
+): (row: EncodedRow) => Contributions {
   const { outputs, getWeight } = lines;
   const from = computeLinearScores(lines, means);
   // Columns without a field share the last place.
@@ -120,8 +121,9 @@ export function createContributions(
       ofZeros[places[j]! * outputs + k]! -= getWeight(j, k) * means[j]!;
   return (row) => {
     const [sums, to] = [ofZeros.slice(), from.map((_, k) => lines.getIntercept(k))];
-    for (let j = 0; j < row.length; j++) {
-      if (row[j] === 0) continue;
+    const { nonzeros } = row;
+    for (let i = 0; i < (nonzeros ?? row).length; i++) {
+      const j = nonzeros ? nonzeros[i]! : i;
       for (let k = 0; k < outputs; k++) {
         const term = getWeight(j, k) * row[j]!;
         sums[places[j]! * outputs + k]! += term;
