@@ -87,8 +87,6 @@ async function timeMethods({ P, folder, time, timeRow }: Context, model: Model, 
   for (const name of listPresent(batchMethods)) await time(name, () => model[name]!(rows));
   for (const name of listPresent(rowMethods)) await timeRow(name, () => model[name]!(row));
   if (model.shapValues) await time('shapValues', () => model.shapValues!(rows.slice(0, 2)));
-  for (const name of listPresent(['predict', 'shapValues']))
-    await timeRow(`${name} of one row`, () => model[name]!([row]));
   if (model.explain) await time('explain', () => model.explain!());
   const path = join(folder, 'model');
   if (await time('save', async () => (await model.save!(path), true)))
@@ -111,6 +109,10 @@ function createJob(name: string, { target, options, scale = 1 }: Subject, axis: 
         new Class({ ...common, ...(own as object) }).fit(rows, target),
       );
       if (model) await timeMethods(context, model, rows);
+      // A kernel SVM treats one row as any batch: it multiplies the row by every landmark, in all columns.
+      const timeBatch = name === 'SVC' ? time : context.timeRow;
+      for (const call of ['predict', 'shapValues'].filter((method) => model?.[method]))
+        await timeBatch(`${call} of one row`, () => model![call]!(rows.slice(-1)));
       // These read only the schema, which is alike for all models.
       if (name !== 'Ridge') return;
       await context.timeRow('outOfRangeFeatures', () => P.outOfRangeFeatures(model!, rows.at(-1)!));
