@@ -84,6 +84,7 @@ export class ReplicaNode {
     this.#exchange = new ReplicaExchange({
       rank,
       size,
+      isFlat: this.#plan.isFlat,
       firstClock,
       window: board.slots,
       pace,
@@ -271,10 +272,10 @@ export class ReplicaNode {
   /** Called only after the workers have finished the round's clocks: by then they have announced a barrier that follows them. */
   #listChunks(span: Range): readonly Chunk[] {
     if (this.#round?.first === span.first) return this.#round.chunks;
-    const [{ tables }, { passClocks }] = [this.#plan, this.#plan.pace];
+    const [{ tables, isFlat }, { passClocks }] = [this.#plan, this.#plan.pace];
     const { clocks, size: hosts } = this.#cluster;
     const barrier = this.#actor.control.barrierClock();
-    const chunks = planRound({ tables, passClocks, clocks, hosts, barrier }, span);
+    const chunks = planRound({ tables, passClocks, clocks, hosts, isFlat, barrier }, span);
     const unposted = { pack: chunks.length, apply: chunks.length };
     this.#round = { first: span.first, chunks, unposted };
     return chunks;

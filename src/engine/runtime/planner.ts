@@ -13,6 +13,7 @@ import { planScratch } from './scratch.ts';
 import { allocateLogs } from '../parameter-server/delta-log.ts';
 import { fillTable } from '../parameter-server/initial.ts';
 import { planReplication } from '#node/engine/parameter-server/replicas/plan';
+import { favoursFlatTrees } from '../parameter-server/replicas/merge-tree.ts';
 import { choosePace } from '../parameter-server/replicas/pace.ts';
 import { checkReplaced, isLockStep, planTables } from '../parameter-server/table.ts';
 import { getRowTraffic } from '../program/internals.ts';
@@ -343,7 +344,9 @@ export function* planRun(
     ({ id, access }) => access === 'replicated' && (specs[id]!.staleness ?? cap) < Infinity,
   );
   const pace = choosePace({ passClocks, hosts: cluster.size }, { staleness, isExplicit });
-  const rounds = { pace, firstClock: (resume?.pass ?? 0) * passClocks, audit, cap };
+  // The trees decide how sums are rounded. With an explicit staleness, the link must not change the result.
+  const isFlat = !isExplicit && favoursFlatTrees(cluster);
+  const rounds = { pace, isFlat, firstClock: (resume?.pass ?? 0) * passClocks, audit, cap };
   const replication = yield* planReplication(arena, tables, specs, { ...rounds, workers: threads });
   return { ...plan, cluster: { ...cluster, replication } };
 }

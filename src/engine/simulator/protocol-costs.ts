@@ -5,7 +5,10 @@ import { chooseShardRoutes, directHostsMax } from '../collectives/levels.ts';
 import { findTreeNode as findControlNode } from '../mailbox/control-tree.ts';
 import { chooseGatherRoutes } from '../mailbox/gather-relay.ts';
 import { usesRounds } from '../mailbox/round-plan.ts';
-import { findTreeNode as findMergeNode } from '../parameter-server/replicas/merge-tree.ts';
+import {
+  favoursFlatTrees,
+  findTreeNode as findMergeNode,
+} from '../parameter-server/replicas/merge-tree.ts';
 import { readsOnlyReplicas, type RunPlan } from '../runtime/plan.ts';
 
 /** Scheduled runs, replicated tables, owned rows between pairs or in rounds, and the collectives between runs. */
@@ -63,7 +66,8 @@ export function describeProtocol(
     case 'replicas': {
       // A chunk crosses each edge of its tree twice. A clock has at least one, and further ones travel at the same time.
       const packets = (2 * (hosts - 1)) / hosts;
-      const hops = 2 * measureDepth(hosts, (rank) => findMergeNode(0, rank, hosts));
+      const isFlat = favoursFlatTrees({ ...link, size: hosts });
+      const hops = 2 * measureDepth(hosts, (rank) => findMergeNode(0, rank, hosts, isFlat));
       return { clock: { packets, hops }, exchange: { packets, hops: 0 } };
     }
     case 'shards':

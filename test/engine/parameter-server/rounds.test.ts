@@ -11,6 +11,7 @@ import {
 } from '../../../src/engine/parameter-server/replicas/exchange.ts';
 import {
   countDisjointTrees,
+  favoursFlatTrees,
   findTreeNode,
 } from '../../../src/engine/parameter-server/replicas/merge-tree.ts';
 import { choosePace } from '../../../src/engine/parameter-server/replicas/pace.ts';
@@ -206,6 +207,22 @@ test('planRound: beyond the fan-in, more hosts do not cut a round into more chun
     [8, 16, 64, 257].map((hosts) => planRound({ ...schedule, hosts }, spanClock(0)).length),
     [8, 8, 8, 8],
   );
+});
+
+test('on a slow link, every host merges a short chunk of all others', () => {
+  const favours = (size: number, roundTripMs: number) => favoursFlatTrees({ size, roundTripMs });
+  assert.equal(
+    [favours(16, 1), favours(16, 4), favours(32, 50), favours(33, 50)],
+    [false, true, true, false],
+  );
+  const classes = [{ first: 0, last: 2000, period: 1 }];
+  const tables = [{ id: 0, recordBytes: 40, classes, historyRows: 9 }];
+  const schedule = { tables, passClocks: 4, clocks: 4, hosts: 32, isFlat: true };
+  assert.is(planRound(schedule, spanClock(0)).length, 32);
+  const roots = upTo(32).map((tree) =>
+    upTo(32).findIndex((rank) => findTreeNode(tree, rank, 32, true).children.length === 31),
+  );
+  assert.equal(roots, upTo(32));
 });
 
 test('findTreeNode: shallow trees span all hosts, which take equal turns in them', () => {

@@ -14,6 +14,8 @@ import { adaptPeriod, planSpan, type Pace } from './pace.ts';
 export type ExchangeConfig = {
   readonly rank: number;
   readonly size: number;
+  /** See merge-tree.ts. */
+  readonly isFlat?: boolean;
   /** The clock at which the run starts or resumes. */
   readonly firstClock: number;
   /** A host packs only so many chunks from its first unapplied one on. This bounds its buffers, and each link's queue. */
@@ -131,8 +133,8 @@ export class ReplicaExchange {
     const states = this.#states[round - this.#round];
     assert(states !== undefined, 'a host is at most one round ahead');
     if (!states.has(chunk)) {
-      const { rank, size } = this.#config;
-      const node = findTreeNode(round + chunk, rank, size);
+      const { rank, size, isFlat } = this.#config;
+      const node = findTreeNode(round + chunk, rank, size, isFlat);
       states.set(chunk, { node, missing: new Set(node.children).add(rank), isMerged: false });
     }
     return states.get(chunk)!;

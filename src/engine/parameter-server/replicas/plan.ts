@@ -35,6 +35,8 @@ export type ReplicatedTable = ExchangedTable & {
 
 export type ReplicationPlan = {
   readonly pace: Pace;
+  /** See merge-tree.ts. */
+  readonly isFlat: boolean;
   readonly tables: readonly ReplicatedTable[];
   readonly firstClock: number;
   /** Address of an i32: the clock at which the round under way ends. */
@@ -43,7 +45,7 @@ export type ReplicationPlan = {
   readonly board: TaskBoardPlan;
 };
 
-type Request = Pick<ReplicationPlan, 'pace' | 'firstClock'> & {
+type Request = Pick<ReplicationPlan, 'pace' | 'isFlat' | 'firstClock'> & {
   readonly workers: number;
   readonly audit: boolean;
   /** The largest staleness bound of any row. */
@@ -141,7 +143,7 @@ export function* planReplication(
   const planned: ReplicatedTable[] = [];
   for (const table of tables.filter(({ access }) => access === 'replicated'))
     planned.push(yield* planTable(arena, table, specs[table.id]!, request));
-  const { pace, firstClock, workers } = request;
+  const { pace, isFlat, firstClock, workers } = request;
   const board = planTaskBoard(arena, limits.replicaChunksMax, workers);
-  return { tables: planned, pace, firstClock, roundEnd: allocateCleared(arena, 4), board };
+  return { tables: planned, pace, isFlat, firstClock, roundEnd: allocateCleared(arena, 4), board };
 }

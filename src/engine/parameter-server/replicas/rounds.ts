@@ -29,6 +29,8 @@ export type RoundSchedule = {
   /** The clocks of the run, unless it ends early: that happens only after a pass. */
   readonly clocks: number;
   readonly hosts: number;
+  /** See merge-tree.ts. */
+  readonly isFlat?: boolean;
   /** A clock whose reads see all earlier clocks. */
   readonly barrier?: number;
 };
@@ -107,9 +109,12 @@ function listDueRows({ classes }: ExchangedTable, schedule: RoundSchedule, span:
 }
 
 /** Every host sums an equal share of a round, unless its messages would then be too short to be worth their cost. */
-function countChunks(bytes: number, hosts: number): number {
-  const { replicaChunkBytesMin: min, replicaChunkBytesMax: max } = limits;
-  const trees = countDisjointTrees(hosts);
+function countChunks(bytes: number, { hosts, isFlat = false }: RoundSchedule): number {
+  const trees = countDisjointTrees(hosts, isFlat);
+  const [min, max] = [
+    limits.replicaChunkBytesMin / (isFlat ? trees : 1),
+    limits.replicaChunkBytesMax,
+  ];
   return bytes < trees * min ? Math.ceil(bytes / min) : trees * Math.ceil(bytes / trees / max);
 }
 
@@ -121,13 +126,13 @@ export function countHistoryRows(classes: readonly FrequencyClass[]): number {
 
 /** The chunks of the round that covers `span`. There is at least one, so that even an empty round waits for all hosts. */
 export function planRound(schedule: RoundSchedule, span: Range): readonly Chunk[] {
-  const { tables, hosts } = schedule;
+  const { tables } = schedule;
   const due = tables.map((table) => ({ table, ranges: listDueRows(table, schedule, span) }));
   const bytes = sumBy(
     due,
     ({ table, ranges }) => table.recordBytes * sumBy(ranges, ({ first, last }) => last - first),
   );
-  const chunks = upTo(Math.max(1, countChunks(bytes, hosts))).map((): Segment[] => []);
+  const chunks = upTo(Math.max(1, countChunks(bytes, schedule))).map((): Segment[] => []);
   const chunkBytes = Math.ceil(bytes / chunks.length);
   let offset = 0;
   for (const { table, ranges } of due)
