@@ -10,7 +10,14 @@ import {
   StagedColumn,
 } from '../../engine/memory/bindings/parse/columns.ts';
 import type { Column, NumberColumn, Utf8Strings } from '../columns/batch.ts';
-import type { StagedBatch } from './feed.ts';
+import type { LoaderThread } from './thread.ts';
+
+/** `columns`: their address. */
+type StagedBatch = {
+  readonly thread: LoaderThread;
+  readonly rows: number;
+  readonly columns: number;
+};
 
 /** Cell `row` of field i is at i · rows + row. */
 export type Slab = Utf8Strings & {
