@@ -109,10 +109,8 @@ function createJob(name: string, { target, options, scale = 1 }: Subject, axis: 
         new Class({ ...common, ...(own as object) }).fit(rows, target),
       );
       if (model) await timeMethods(context, model, rows);
-      // A kernel SVM treats one row as any batch: it multiplies the row by every landmark, in all columns.
-      const timeBatch = name === 'SVC' ? time : context.timeRow;
       for (const call of ['predict', 'shapValues'].filter((method) => model?.[method]))
-        await timeBatch(`${call} of one row`, () => model![call]!(rows.slice(-1)));
+        await context.timeRow(`${call} of one row`, () => model![call]!(rows.slice(-1)));
       // These read only the schema, which is alike for all models.
       if (name !== 'Ridge') return;
       await context.timeRow('outOfRangeFeatures', () => P.outOfRangeFeatures(model!, rows.at(-1)!));

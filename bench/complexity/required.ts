@@ -14,7 +14,7 @@ export const required: readonly (readonly [RegExp, string])[] = [
     'an exact search in many dimensions compares all pairs of rows',
   ],
   [
-    /^SVC: (fit|predict[\w ]*|decisionFunction|score|report), by (categories|words)/,
+    /^SVC: (fit|predict\w*|decisionFunction|score|report), by (categories|words)/,
     'a row is compared with each landmark, and those grow with the rows',
   ],
   [
