@@ -13,7 +13,7 @@ import type { Column, NumberColumn, Utf8Strings } from '../columns/batch.ts';
 import type { LoaderThread } from './thread.ts';
 
 /** `columns`: their address. */
-type StagedBatch = {
+type StagedCells = {
   readonly thread: LoaderThread;
   readonly rows: number;
   readonly columns: number;
@@ -36,11 +36,11 @@ export type Slab = Utf8Strings & {
 const { cells, entries, entryCount, valueType, spellings } = StagedColumn.fields;
 
 const createFieldReader =
-  ({ thread: { u32 }, columns }: StagedBatch, fields: readonly number[]) =>
+  ({ thread: { u32 }, columns }: StagedCells, fields: readonly number[]) =>
   (i: number, part: { readonly offset: number }) =>
     u32[(columns + fields[i]! * COLUMN_BYTES + part.offset) / 4]!;
 
-function copyTexts(batch: StagedBatch, fields: readonly number[]) {
+function copyTexts(batch: StagedCells, fields: readonly number[]) {
   const [{ u32, arena }, read] = [batch.thread, createFieldReader(batch, fields)];
   const firstEntries = new Int32Array(fields.length + 1);
   let size = 0;
@@ -63,7 +63,7 @@ function copyTexts(batch: StagedBatch, fields: readonly number[]) {
   return { firstEntries, bytes, offsets };
 }
 
-export function copySlab(batch: StagedBatch, fields: readonly number[]): Slab {
+export function copySlab(batch: StagedCells, fields: readonly number[]): Slab {
   const { rows, thread } = batch;
   const [{ f64, u8 }, { u32 }] = [thread.arena, thread];
   const [read, texts] = [createFieldReader(batch, fields), copyTexts(batch, fields)];

@@ -26,7 +26,7 @@ import { sumClassTotals, type ForestFacts } from './train.ts';
 type Forest = TrainedModel<ForestFacts>;
 type Cells = Readonly<Record<TreeTensorName, Int32Array>>;
 
-/** The leaves of all rows are held for so many rows × trees at a time. */
+/** The leaves of all rows are held for so many rows × trees at a time. It limits the memory, and changes no result. */
 const maxVisits = 2 ** 24;
 
 /**
@@ -101,7 +101,8 @@ export async function updateLeaves(session: Session, from: Forest, batch: WarmBa
   const [{ arena }, { data, options }, { trees }] = [session.host, batch, from.facts];
   const share = Number(options['update-share'] ?? 0);
   if (share === 0) return from;
-  const growth = trees / Number(options['n-estimators']) / (1 - share) - 1;
+  const savedShare = Math.min(1, trees / Number(options['n-estimators']));
+  const growth = savedShare / (1 - share) - 1;
   if (growth <= 0) return from;
   const rows = await gatherRows(session, from, { ...batch, growth });
   const cells = Object.fromEntries(
