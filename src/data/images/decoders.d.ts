@@ -1,14 +1,4 @@
 // Types of the packages that decode images: their own types are missing, or are for browsers.
-declare module 'pngjs/lib/parser-sync.js' {
-  type Png = {
-    readonly width: number;
-    readonly height: number;
-    readonly data: Uint8Array | Uint16Array;
-  };
-  function parse(bytes: Uint8Array, options: { readonly skipRescale: boolean }): Png;
-  export { parse as default };
-}
-
 declare module '@jsquash/jpeg/codec/dec/mozjpeg_dec.js' {
   type Pixels = { readonly width: number; readonly height: number; readonly data: Uint8Array };
   type Codec = { decode(bytes: Uint8Array, ...turnAsExifSays: readonly boolean[]): Pixels | null };
