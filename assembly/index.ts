@@ -78,7 +78,7 @@ export { near_entries, near_search_sparse } from './models/near-sparse';
 export { near_search_tree } from './models/near-tree';
 export { near_scale, near_search, near_votes, near_shares } from './models/neighbours';
 export { pairs_pull, pairs_nearest } from './models/pairs';
-export { rows_squares, rows_likeness, triangle_inverse } from './models/rbf';
+export { rows_squares, rows_likeness, landmarks_count, landmarks_fill, landmarks_norms, landmarks_spread, rows_likeness_sparse, triangle_inverse } from './models/rbf';
 export { mlr_gradient, mlr_evaluate, mlr_sgd_step, batch_columns } from './models/softmax';
 export { span_start, span_offer, span_offer_links, span_list_open, span_merge } from './models/span-forest';
 export { span_open_links, span_close_links } from './models/span-link';

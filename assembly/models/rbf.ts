@@ -3,6 +3,10 @@
 //   k(x, l) = exp(−γ ‖x − l‖²)        K_ij = k(l_i, l_j) = L Lᵀ        φ(x) = L⁻¹ (k(x, l_1), …, k(x, l_m))
 //
 // φ(x)·φ(x′) approximates k(x, x′) (Williams and Seeger 2001), so a linear SVM on φ approximates the kernel SVM.
+//
+// Sparse landmarks are stored by column: the entries [starts_j, starts_j+1) have a landmark (`owners`) and its scaled value
+// (`points`). They are not centred, since a centre cancels in x − l.
+import { openRow, rowColumns, rowValues } from '../data';
 import { exp4 } from '../math';
 import { ROUNDING, squaredNorm } from './near-distance';
 import { hsum, madd } from '../simd';
@@ -24,6 +28,14 @@ function sumSquaredDifferences(d: i32, x: usize, y: usize): f32 {
     sums = madd(difference, difference, sums);
   }
   return hsum(sums);
+}
+
+/** ‖x‖² + ‖l‖² − 2 x·l for two landmarks, as the low two f32. */
+// @ts-ignore: decorator
+@inline
+function subtractProducts(norm: f64, norms: usize, products: usize): v128 {
+  const squares = f64x2.add(f64x2.splat(norm), v128.load(norms)), product = v128.load(products);
+  return f32x4.demote_f64x2_zero(f64x2.sub(squares, f64x2.add(product, product)));
 }
 
 /** out_i ← ‖x_i‖² for `count` rows of d f32. */
@@ -56,6 +68,86 @@ export function rows_likeness(
         distance = v128.load(z + j);
       }
       v128.store(z + j, exp4(f32x4.mul(by, f32x4.max(zero, distance))));
+    }
+    for (let j = <usize>m << 2; j < rowBytes; j += 4) store<f32>(z + j, 0);
+  }
+}
+
+/** Adds the entries of `count` sparse rows in column j to starts_j+2. Prefix sums then prepare `landmarks_fill`. */
+export function landmarks_count(count: i32, directory: usize, starts: usize): void {
+  for (let i = 0; i < count; i++, directory += 16) {
+    const columns = load<usize>(directory);
+    for (let e: usize = 0; e < <usize>load<i32>(directory, 8) << 2; e += 4) {
+      const cell = starts + (<usize>load<u32>(columns + e) << 2);
+      store<i32>(cell, load<i32>(cell, 8) + 1, 8);
+    }
+  }
+}
+
+/** Lists the entries of the sparse landmarks from `row` on. starts_j+1 is the next place in column j, and so becomes its end. */
+export function landmarks_fill(
+  row: i32, count: i32, directory: usize, scales: usize, starts: usize, owners: usize, points: usize,
+): void {
+  for (let i = 0; i < count; i++, directory += 16) {
+    const columns = load<usize>(directory), values = load<usize>(directory, 4);
+    for (let e: usize = 0; e < <usize>load<i32>(directory, 8) << 2; e += 4) {
+      const j = <usize>load<u32>(columns + e) << 2, next = load<usize>(starts + j, 4);
+      store<usize>(starts + j, next + 1, 4);
+      store<i32>(owners + (next << 2), row + i);
+      store<f32>(points + (next << 2), load<f32>(values + e) * load<f32>(scales + j));
+    }
+  }
+}
+
+/** Adds ‖l‖² of each sparse landmark to `norms` (f64). */
+export function landmarks_norms(entries: i32, owners: usize, points: usize, norms: usize): void {
+  for (let e: usize = 0; e < <usize>entries << 2; e += 4) {
+    const cell = norms + (<usize>load<u32>(owners + e) << 3), value = <f64>load<f32>(points + e);
+    store<f64>(cell, load<f64>(cell) + value * value);
+  }
+}
+
+/** Σ ‖l − scales·centres‖² over m sparse landmarks. */
+export function landmarks_spread(m: i32, d: i32, centres: usize, scales: usize, starts: usize, points: usize): f64 {
+  let sum: f64 = 0;
+  for (let j: usize = 0; j < <usize>d << 2; j += 4) {
+    const centre = <f64>(load<f32>(centres + j) * load<f32>(scales + j));
+    const first = load<i32>(starts + j), last = load<i32>(starts + j, 4);
+    sum += <f64>(m - (last - first)) * centre * centre;
+    for (let e = first; e < last; e++) {
+      const difference = <f64>load<f32>(points + (<usize>e << 2)) - centre;
+      sum += difference * difference;
+    }
+  }
+  return sum;
+}
+
+/**
+ * `rows_likeness` for sparse landmarks and the rows of a directory. It sums in f64, where the cancellation stays below the
+ * rounding of the values. norms, products: f64, padded to a multiple of 4.
+ */
+export function rows_likeness_sparse(
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, m: i32, gamma: f32, scales: usize, starts: usize,
+  owners: usize, points: usize, norms: usize, products: usize, rowBytes: usize, z: usize, work: usize,
+): void {
+  const by = f32x4.splat(-gamma), zero = f32x4.splat(0);
+  for (let i = 0; i < count; i++, directory += 16, z += rowBytes) {
+    const n = openRow(storage, directory, d, scale, work);
+    const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
+    let norm: f64 = 0;
+    memory.fill(products, 0, rowBytes << 1);
+    for (let k: usize = 0; k < <usize>n << 2; k += 4) {
+      const j = <usize>load<u32>(columns + k) << 2, x = <f64>(load<f32>(values + k) * load<f32>(scales + j));
+      norm += x * x;
+      for (let e = load<usize>(starts + j) << 2, end = load<usize>(starts + j, 4) << 2; e < end; e += 4) {
+        const cell = products + (<usize>load<u32>(owners + e) << 3);
+        store<f64>(cell, load<f64>(cell) + x * <f64>load<f32>(points + e));
+      }
+    }
+    for (let j: usize = 0; j < rowBytes; j += 16) {
+      const low = subtractProducts(norm, norms + 2 * j, products + 2 * j);
+      const high = subtractProducts(norm, norms + 2 * j + 16, products + 2 * j + 16);
+      v128.store(z + j, exp4(f32x4.mul(by, f32x4.max(zero, v128.shuffle<u64>(low, high, 0, 2)))));
     }
     for (let j = <usize>m << 2; j < rowBytes; j += 4) store<f32>(z + j, 0);
   }

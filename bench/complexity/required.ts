@@ -14,10 +14,6 @@ export const required: readonly (readonly [RegExp, string])[] = [
     'an exact search in many dimensions compares all pairs of rows',
   ],
   [
-    /^SVC: (fit|predict\w*|decisionFunction|score|report), by (categories|words)/,
-    'a row is compared with each landmark, and those grow with the rows',
-  ],
-  [
     /^(Ridge|Lasso|PoissonRegressor|LogisticRegression|LinearSVC): shapValues of one row, by words/,
     'the result has a value for each word',
   ],

@@ -42,6 +42,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'linear-phases': async () => (await import('./linear/solvers/scheduled-cd/program.ts')).scheduledCdProgram,
   'mlr-sgd': async () => (await import('./linear/solvers/sgd/program.ts')).mlrSgd,
   'lasso-solve': async () => (await import('./linear/solvers/working-set/program.ts')).workingSetProgram,
+  'landmark-entries': async () => (await import('./linear/svm/kernel/program.ts')).listLandmarkEntries,
   'likeness-rows': async () => (await import('./linear/svm/kernel/program.ts')).rbfRows,
   'turn-points': async () => (await import('./linear/svm/kernel/program.ts')).whitenPoints,
   'linear-update': async () => (await import('./linear/update/program.ts')).linearUpdate,

@@ -39,6 +39,20 @@ export function checkLassoState(stored: StateRules): void {
   stored.check(stored.texts('classes').length === 0, '"classes" must be none');
 }
 
+function checkLandmarks(stored: StateRules, count: number, columns: number): void {
+  stored.number('gamma');
+  if (stored.fact('entries') === undefined) {
+    stored.floats('landmarks', [count, columns]);
+    stored.floats('centres', [columns]);
+  } else {
+    const [entries, listed] = [stored.count('entries', 0), stored.starts('starts', columns)];
+    stored.check(listed === entries, `"entries" must be ${listed}, as the tensor "starts" says`);
+    stored.integers('owners', entries, [0, count]);
+    stored.floats('landmarks', [entries]);
+  }
+  stored.floats('scales', [columns]);
+}
+
 export function checkSvmState(stored: StateRules): void {
   const [columns, classes] = [checkColumns(stored), checkClasses(stored)];
   // Two classes need only one weight column, except with Crammer–Singer (`together`).
@@ -46,12 +60,7 @@ export function checkSvmState(stored: StateRules): void {
   const isKernel = stored.fact('kernel') === 'rbf';
   const rows = isKernel ? stored.count('landmarks', 1) : columns;
   stored.floats('weights', width === 1 ? [rows] : [rows, width]);
-  if (isKernel) {
-    stored.number('gamma');
-    stored.floats('landmarks', [rows, columns]);
-    stored.floats('centres', [columns]);
-    stored.floats('scales', [columns]);
-  }
+  if (isKernel) checkLandmarks(stored, rows, columns);
   if (stored.flag('intercept')) stored.floats('intercept', [width]);
   if (stored.flag('calibrated')) stored.floats('calibration', [width + 1, width]);
 }

@@ -98,8 +98,8 @@ export function listDeclaredTensors(
   addresses: Readonly<Record<string, number>>,
 ): readonly Tensor[] {
   const tensors: Tensor[] = [];
-  const add = (name: string, shape: readonly number[]) =>
-    tensors.push({ name, shape, at: addresses[name] ?? 0 });
+  const add = (name: string, shape: readonly number[], type?: 'I32') =>
+    tensors.push({ name, shape, at: addresses[name] ?? 0, ...(type && { type }) });
   const fact = <T>(name: string) => facts[name] as T;
   state({
     check: () => undefined,
@@ -111,8 +111,9 @@ export function listDeclaredTensors(
     texts: fact<readonly string[]>,
     numbers: fact<readonly number[]>,
     floats: add,
-    integers: needsShapes,
-    starts: needsShapes,
+    integers: (name, length) => add(name, [length], 'I32'),
+    // Only `check` uses what it returns.
+    starts: (name, count) => add(name, [count + 1], 'I32'),
     cells: needsShapes,
     length: () => 0,
   });

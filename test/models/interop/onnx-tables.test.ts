@@ -116,6 +116,18 @@ const classifiers: Readonly<Record<string, () => Promise<Classifier>>> = {
     new GradientBoostingClassifier({ ...few, nEstimators: 12 }).fit(people, kinds),
   'random-forest': () => new RandomForestClassifier({ ...few, nEstimators: 12 }).fit(people, kinds),
 };
+test('onnx export: preserves the probabilities of a kernel machine with sparse landmarks', async () => {
+  const rows = people.map((one, i) => ({ ...one, shop: `shop ${i % 80}` }));
+  const table = { categorical: ['shop'] };
+  const model = await new SVC({ ...few, table, landmarks: 20, calibrationFolds: 3 }).fit(
+    rows,
+    kinds,
+  );
+  const { probabilities } = await run(await convert(model, 'sparse'), rows);
+  assert.match(readFileSync(join(folder, 'sparse', 'model.json'), 'utf8'), '"entries"');
+  near(probabilities!, (await model.predictProba(rows)).flat());
+});
+
 for (const [name, fit] of Object.entries(classifiers)) {
   test(`onnx export: preserves the labels and probabilities of ${name}`, async () => {
     const model = await fit();

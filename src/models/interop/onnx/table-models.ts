@@ -8,6 +8,7 @@ import type { Tensors } from '../../store/tensors.ts';
 import { isLogarithmic, type RegressionLoss } from '../../metrics/losses.ts';
 import type { TrainedModel } from '../../core/model.ts';
 import { explainUncalibrated } from '../../linear/svm/calibrated.ts';
+import { expandLandmarks } from '../../linear/svm/kernel/one-row.ts';
 import { readTreeValues } from '../../trees/one-row.ts';
 import { type TreesMetadata } from '../../trees/stored.ts';
 import { createInputs, uniqueName, type InputMetadata, type Columns } from './columns.ts';
@@ -28,6 +29,8 @@ type Metadata = InputMetadata &
     readonly intercept?: number | boolean;
     readonly loss?: RegressionLoss;
     readonly gamma?: number;
+    readonly landmarks?: number;
+    readonly entries?: number;
   };
 
 /** Scores of the classes, or a number. If `probabilities` is absent, they are the softmax of the scores. */
@@ -59,16 +62,13 @@ function distances(
 }
 
 /** Kernel values of each row and each landmark of a kernel machine. */
-function writeRbfKernel(
-  graph: Graph,
-  rows: string,
-  { features, gamma = 1 }: Metadata,
-  find: Find,
-): string {
+function writeRbfKernel(graph: Graph, rows: string, facts: Metadata, find: Find): string {
   const { node, constant } = graph;
-  const centred = node('Sub', [rows, constant(find.floats('centres'))]);
+  const { features, gamma = 1, landmarks = 0 } = facts;
+  const { points, centres } = expandLandmarks({ ...facts, landmarks }, find);
+  const centred = node('Sub', [rows, constant(centres)]);
   const scaled = node('Mul', [centred, constant(find.floats('scales'))]);
-  const squared = distances(graph, scaled, { centres: find.floats('landmarks'), features });
+  const squared = distances(graph, scaled, { centres: points, features });
   return node('Exp', [node('Mul', [squared, constant([-gamma])])]);
 }
 
@@ -88,7 +88,7 @@ function scoreLinear(
   const isKernel = facts.gamma !== undefined;
   const inputs = isKernel ? writeRbfKernel(graph, rows, facts, find) : rows;
   const weights = find.floats('weights');
-  const height = isKernel ? find.floats('landmarks').length / facts.features : facts.features;
+  const height = isKernel ? facts.landmarks! : facts.features;
   const width = weights.length / height;
   const { intercept, classes, loss } = facts;
   const saved = typeof intercept === 'number' ? [intercept] : find.floats('intercept');

@@ -52,4 +52,6 @@ export type KernelFacts = {
   readonly kernel: 'rbf';
   readonly gamma: number;
   readonly landmarks: number;
+  /** Number of their nonzero entries, if only these are stored. */
+  readonly entries?: number;
 };

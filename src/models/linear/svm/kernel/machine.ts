@@ -4,22 +4,25 @@
 //   z(x) = Σ_j β_j exp(−γ ‖s (x − c) − l_j‖²) + b        l: `landmarks` rows of the training data; s, c: scales, centres
 //
 // γ and C are tuned on held-out rows, unless they are given (tuning.ts).
-import { createPrng } from '../../../../base/prng.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { sliceSamples } from '../../../../engine/dataset/rows/slice.ts';
 import { GEMM_WORK_BYTES, panelBytes } from '../../../../engine/memory/bindings/linalg/gemm.ts';
-import { tensorAddress } from '../../../core/warm-start/warm-start-checks.ts';
 import type { FitResult } from '../../../core/train/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest, ColumnFacts } from '../../../core/model.ts';
 import type { OptionValues } from '../../../core/options/options.ts';
 import { runPass } from '../../../core/train/pass.ts';
 import { runLocal } from '../../../core/train/run.ts';
 import { computeMeanAndStdDev } from '../../../core/parallel/moments.ts';
-import { appendPointsProgram, type Scaling } from '../../../core/parallel/points.ts';
-import { getResamplingWeights } from '../../../resample.ts';
-import { takeSamples } from '../../../core/holdout/subset.ts';
+import type { Scaling } from '../../../core/parallel/points.ts';
 import type { svmOptions } from '../options.ts';
-import { rbfRows, rbfStride, whitenPoints, type Points } from './program.ts';
+import {
+  drawLandmarks,
+  locateLandmarks,
+  prepareLandmarks,
+  storeLandmarks,
+  type Drawn,
+} from './landmarks.ts';
+import { rbfRows, rbfStride, whitenPoints, type Prepared } from './program.ts';
 import { callKernel, toAddresses } from '../../../core/solver/buffers.ts';
 import type { SvmFacts, KernelFacts } from '../../shared/facts.ts';
 
@@ -42,58 +45,19 @@ export const kernelTolerance = 0.01;
 /** Rows per prediction batch: their kernel values must fit in memory. */
 const batchRows = 1 << 15;
 
-/** Puts `count` rows first, drawn without replacement, and by their weights (Efraimidis and Spirakis 2006). */
-function drawRows(
-  rows: number,
-  {
-    count,
-    randomState,
-    weights,
-  }: { count: number; randomState: number; weights: Float64Array | undefined },
-): Int32Array {
-  const { below, uniform } = createPrng(randomState);
-  const order = Int32Array.from({ length: rows }, (_, row) => row);
-  if (weights !== undefined) {
-    const keys = weights.map((weight) => -Math.log(1 - uniform()) / weight);
-    return order.sort((a, b) => keys[a]! - keys[b]!);
-  }
-  for (let i = 0; i < count; i++) {
-    const other = i + below(rows - i);
-    [order[i], order[other]] = [order[other]!, order[i]!];
-  }
-  return order;
-}
-
-export async function drawLandmarks(
-  session: Session,
-  data: Samples,
-  {
-    scaling,
-    randomState,
-    maxCount,
-  }: { readonly scaling: Scaling; readonly randomState: number; readonly maxCount: number },
-): Promise<Omit<Points, 'gamma'>> {
-  const count = Math.min(maxCount, data.rows);
-  const weights = getResamplingWeights(session.host.arena, data);
-  const order = drawRows(data.rows, { count, randomState, weights });
-  const rows = takeSamples(session.host.arena, data, order.subarray(0, count).sort());
-  const run = await runLocal(session, appendPointsProgram, {
-    data: rows,
-    options: { ...scaling, before: 0 },
-  });
-  return { ...scaling, points: run.buffers.points.byteOffset, count };
-}
-
-type WhitenedPoints = Points & Readonly<Record<'norms' | 'panels' | 'turned' | 'inverse', number>>;
+type WhitenedPoints = Prepared & Readonly<Record<'turned' | 'inverse', number>>;
 
 export async function whiten(
   session: Session,
-  data: Samples,
-  points: Points,
+  { rows: data, landmarks }: Drawn,
+  gamma: number,
 ): Promise<WhitenedPoints> {
-  const run = await runLocal(session, whitenPoints, { data, options: points });
-  const { norms, panels, turned, turnedPanels } = toAddresses(run.buffers);
-  return { ...points, norms, panels, inverse: turned, turned: turnedPanels };
+  const prepared = prepareLandmarks(session, landmarks, { columns: data.columns, gamma });
+  const compared = await runLocal(session, rbfRows, { data, options: { ...prepared, turned: 0 } });
+  const options = { count: data.rows, kernelValues: compared.buffers.features.byteOffset };
+  const run = await runLocal(session, whitenPoints, { data, options });
+  const { turned, turnedPanels } = toAddresses(run.buffers);
+  return { ...prepared, inverse: turned, turned: turnedPanels };
 }
 
 /** Converts the rows to samples of RBF similarities, with one column per landmark. */
@@ -180,7 +144,7 @@ export async function trainKernel(
     randomState,
     maxCount: options.landmarks,
   });
-  const whitened = await whiten(session, data, { ...drawn, gamma });
+  const whitened = await whiten(session, drawn, gamma);
   const rbfFeatures = await computeRbfFeatures(session, data, whitened);
   const fitResult = await linear.train(session, {
     ...request,
@@ -188,16 +152,15 @@ export async function trainKernel(
     tol: request.tol ?? kernelTolerance,
   });
   const tensors = fitResult.tensors as Readonly<Record<string, number>>;
-  const facts: KernelFacts = { kernel: 'rbf', gamma, landmarks: drawn.count };
+  const stored = storeLandmarks(drawn.landmarks);
+  const facts: KernelFacts = { kernel: 'rbf', gamma, ...stored.facts };
   return {
     ...fitResult,
     facts: { ...fitResult.facts, ...facts },
     tensors: {
       ...tensors,
       weights: unwhitenWeights(session, whitened, tensors['weights']!, linear.width),
-      landmarks: drawn.points,
-      centres: scaling.centres,
-      scales: scaling.scales,
+      ...stored.tensors,
     },
   };
 }
@@ -212,18 +175,10 @@ export async function mapRbfBatches<T>(
   data: Samples,
   use: (linear: TrainedModel<ColumnFacts & SvmFacts>, rbfFeatures: Samples) => Promise<T>,
 ): Promise<readonly T[]> {
-  const { arena, kernels } = session.host;
-  const { landmarks: count, gamma, features } = trained.facts;
-  const points = tensorAddress(trained, 'landmarks');
-  const stride = rbfStride(count);
-  const [norms, panels] = [arena.allocate(stride * 4), arena.allocate(panelBytes(features, count))];
-  kernels.rows_squares(count, features, points, norms);
-  kernels.gemm_pack(1, features, count, features * 4, points, panels);
-  const scaling = {
-    centres: tensorAddress(trained, 'centres'),
-    scales: tensorAddress(trained, 'scales'),
-  };
-  const options = { ...scaling, points, count, gamma, norms, panels, turned: 0 };
+  const { arena } = session.host;
+  const { landmarks: count, gamma, features: columns } = trained.facts;
+  const prepared = prepareLandmarks(session, locateLandmarks(trained), { columns, gamma });
+  const options = { ...prepared, turned: 0 };
   const { kernel: _, ...facts } = trained.facts;
   const linear = {
     ...trained,

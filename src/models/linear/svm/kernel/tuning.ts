@@ -20,12 +20,12 @@ import { invertPenalty } from '../../shared/inverse-penalty.ts';
 import type { svmOptions } from '../options.ts';
 import {
   computeRbfFeatures,
-  drawLandmarks,
   resolveGamma,
   toPointGamma,
   whiten,
   type SvmRequest,
 } from './machine.ts';
+import { drawLandmarks, sumCentredSquares } from './landmarks.ts';
 
 type Request = TrainRequest<Samples, OptionValues<typeof svmOptions>>;
 
@@ -38,7 +38,7 @@ const tol = 0.05;
 
 /** The rows and landmarks of the trial, and the mean squared distance of the standardized rows from their centre. */
 async function splitSample(session: Session, { data, randomState }: Request, scaling: Scaling) {
-  const { arena, kernels } = session.host;
+  const { arena } = session.host;
   const count = Math.min(data.rows, tuningSizes.rows);
   const sample = takeSamples(arena, data, pickSampleRows(arena, data, count));
   const split = createInnerSplits(arena, sample, { share: 0.25, randomState })[0]!;
@@ -54,12 +54,12 @@ async function splitSample(session: Session, { data, randomState }: Request, sca
     tuningSizes.rows,
   );
   const drawn = typical === train ? landmarks : await draw(typical, tuningSizes.rows);
-  const squares = kernels.f32_sum_squares(drawn.count * data.columns, drawn.points);
+  const squares = sumCentredSquares(session, drawn);
   return {
     train,
     holdout,
     landmarks,
-    variance: squares / Math.max(1, drawn.count) / (scaling.rangeFactor ?? 1) ** 2 || 1,
+    variance: squares / Math.max(1, drawn.rows.rows) / (scaling.rangeFactor ?? 1) ** 2 || 1,
   };
 }
 
@@ -97,10 +97,7 @@ export async function resolveKernel(session: Session, request: Request, tuner: T
     name: 'rbf-grid',
     async *candidates() {
       for (const gamma of gammas) {
-        const whitened = await whiten(session, train, {
-          ...landmarks,
-          gamma: toPointGamma(gamma, scaling),
-        });
+        const whitened = await whiten(session, landmarks, toPointGamma(gamma, scaling));
         const features = await computeRbfFeatures(session, train, whitened);
         const scored = await computeRbfFeatures(session, holdout, whitened);
         for (const C of Cs) yield { gamma, C, features, scored };
