@@ -129,8 +129,8 @@ function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
     describeSavedState(actor) !== undefined;
   let isPausing = false;
   // At the end of a pass, no worker is more than `ahead` + 1 clocks ahead of another.
-  const { endLag = 0 } = plan.cluster?.replication?.pace ?? {};
-  const ahead = Math.max(endLag, readPolicy(plan.tables, plan.policy).staleness);
+  const { passLag = 0 } = plan.cluster?.replication?.pace ?? {};
+  const ahead = Math.max(passLag, readPolicy(plan.tables, plan.policy).staleness);
   return {
     clocks(clock: number): number {
       const isEndRequested = control.endAsked() !== 0;

@@ -343,7 +343,10 @@ export function* planRun(
   const isExplicit = tables.some(
     ({ id, access }) => access === 'replicated' && (specs[id]!.staleness ?? cap) < Infinity,
   );
-  const pace = choosePace({ passClocks, hosts: cluster.size }, { staleness, isExplicit });
+  const pace = choosePace(
+    { clocks: cluster.clocks, passClocks, hosts: cluster.size },
+    { staleness, isExplicit },
+  );
   // The trees decide how sums are rounded. With an explicit staleness, the link must not change the result.
   const isFlat = !isExplicit && favoursFlatTrees(cluster);
   const rounds = { pace, isFlat, firstClock: (resume?.pass ?? 0) * passClocks, audit, cap };

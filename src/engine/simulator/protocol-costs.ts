@@ -11,8 +11,15 @@ import {
 } from '../parameter-server/replicas/merge-tree.ts';
 import { readsOnlyReplicas, type RunPlan } from '../runtime/plan.ts';
 
-/** Scheduled runs, replicated tables, owned rows between pairs or in rounds, and the collectives between runs. */
-export const protocols = ['collectives', 'replicas', 'shards', 'rounds', 'gathers'] as const;
+/** Scheduled runs, replicated tables without and with an explicit staleness, owned rows between pairs or in rounds, and the collectives between runs. */
+export const protocols = [
+  'collectives',
+  'replicas',
+  'bounded-replicas',
+  'shards',
+  'rounds',
+  'gathers',
+] as const;
 export type Protocol = (typeof protocols)[number];
 
 /** `packets`: of the busiest host, in the direction that has more. `waitedMs`: of an average worker, if it is known. */
@@ -24,7 +31,8 @@ export type ProtocolCounts = Readonly<Record<'packets' | 'clocks', number>> & {
 export function findProtocol(plan: RunPlan): Protocol {
   if (plan.scheduled) return 'collectives';
   if (usesRounds(plan, 2 * directHostsMax)) return 'rounds';
-  return readsOnlyReplicas(plan) ? 'replicas' : 'shards';
+  if (!readsOnlyReplicas(plan)) return 'shards';
+  return plan.cluster!.replication!.pace.isExplicit ? 'bounded-replicas' : 'replicas';
 }
 
 /** The most exchanges in `clocks` clocks. A round has two, and replaces the requests and further values that pairs exchange. */
@@ -63,10 +71,11 @@ export function describeProtocol(
         exchange: toCost(chooseShardRoutes(hosts, link)),
       };
     }
-    case 'replicas': {
+    case 'replicas':
+    case 'bounded-replicas': {
       // A chunk crosses each edge of its tree twice. A clock has at least one, and further ones travel at the same time.
       const packets = (2 * (hosts - 1)) / hosts;
-      const isFlat = favoursFlatTrees({ ...link, size: hosts });
+      const isFlat = protocol === 'replicas' && favoursFlatTrees({ ...link, size: hosts });
       const hops = 2 * measureDepth(hosts, (rank) => findMergeNode(0, rank, hosts, isFlat));
       return { clock: { packets, hops }, exchange: { packets, hops: 0 } };
     }

@@ -113,7 +113,8 @@ function estimateLatencyMs(
     const estimate = (count: keyof typeof first) =>
       first[count] + step * (last[count] - first[count]);
     // Replicas drift apart faster on more hosts. A model that makes up for it has clocks in proportion to them.
-    const mergesMore = protocol === 'replicas' && last.clocks > first.clocks && hosts > many.hosts;
+    const mergesMore =
+      protocol.endsWith('replicas') && last.clocks > first.clocks && hosts > many.hosts;
     const clocks = mergesMore ? (last.clocks * hosts) / many.hosts : estimate('clocks');
     const { clock, exchange } = describeProtocol(protocol, hosts, { roundTripMs: 2 * latencyMs });
     const exchanges = Math.min(estimate('exchanges'), countExchangesMax(protocol, hosts, clocks));

@@ -14,7 +14,7 @@ import {
   favoursFlatTrees,
   findTreeNode,
 } from '../../../src/engine/parameter-server/replicas/merge-tree.ts';
-import { choosePace } from '../../../src/engine/parameter-server/replicas/pace.ts';
+import { choosePace, planSpan } from '../../../src/engine/parameter-server/replicas/pace.ts';
 import {
   assignPeriods,
   choosePeriod,
@@ -66,9 +66,23 @@ test('assignPeriods: a table is exchanged more often while a clock sends at most
 
 test('choosePace, computeBound: the lag is half an explicit staleness, and adds to a period', () => {
   const chooseLag = (staleness: number) =>
-    choosePace({ passClocks: 128, hosts: 2 }, { staleness, isExplicit: true }).lag;
+    choosePace({ clocks: 128, passClocks: 128, hosts: 2 }, { staleness, isExplicit: true }).lag;
   assert.equal([1, 2, 3, 4, 5].map(chooseLag), [1, 1, 2, 2, 3]);
   assert.equal([computeBound(1, 1), computeBound(8, 1), computeBound(8, 3)], [1, 8, 10]);
+});
+
+test('planSpan: two hosts shorten their rounds only at the ends of the run, and 16 hosts after every pass', () => {
+  const listRounds = (hosts: number, pass: number) => {
+    const shape = { clocks: 384, passClocks: 128, hosts };
+    const own = choosePace(shape, { staleness: 1, isExplicit: false });
+    const lengths: number[] = [];
+    for (let first = 128 * pass; first < 128 * (pass + 1); first += lengths.at(-1)!)
+      lengths.push(planSpan(own, first, own.maxPeriod).last - first);
+    return lengths;
+  };
+  assert.ok(listRounds(2, 1).length <= 9, listRounds(2, 1).join());
+  assert.equal([listRounds(2, 0)[0], listRounds(2, 2).slice(-2)], [1, [1, 1]]);
+  assert.equal(listRounds(16, 1).slice(-2), [1, 1]);
 });
 
 test('countHistoryRows: 1024 rows, or all that are due in every round', () => {
@@ -252,7 +266,10 @@ test('findTreeNode: shallow trees span all hosts, which take equal turns in them
 });
 
 /** A round for each clock. */
-const pace = choosePace({ passClocks: 1, hosts: 2 }, { staleness: 1, isExplicit: true });
+const pace = choosePace(
+  { clocks: 16, passClocks: 1, hosts: 2 },
+  { staleness: 1, isExplicit: true },
+);
 const stop = Infinity;
 
 type Event = { readonly from: number; readonly to: number; readonly input: ExchangeInput };

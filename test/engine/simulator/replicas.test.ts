@@ -83,13 +83,16 @@ test('replicated tables: long rounds keep an explicit staleness, barriers and ea
     }
   for (const barrierEvery of [7, 50])
     assert.is(countRounds(planDelay(2, 60, { barrierEvery })).lags.get(0), 0);
-  for (const [endAt, clocks] of [
-    [3, 128],
-    [124, 128],
-    [126, 256],
+  // An end must be decided before another host can reach it: two hosts may be 16 clocks apart there, and five hosts 1.
+  for (const [hosts, endAt, clocks] of [
+    [2, 3, 128],
+    [2, 109, 128],
+    [2, 111, 256],
+    [5, 124, 128],
+    [5, 126, 256],
   ])
     assert.is(
-      countRounds(planDelay(2, 60, { barrierEvery: NaN, passes: 3, endAt })).clocks,
+      countRounds(planDelay(hosts!, 60, { barrierEvery: NaN, passes: 3, endAt })).clocks,
       clocks,
     );
 });

@@ -165,7 +165,9 @@ export class ReplicaExchange {
     this.#agreedPeriod = Math.min(this.#agreedPeriod, period);
     if (this.#unapplied.size > 0 || this.#begun < this.#config.countChunks(this.#span)) return;
     const [{ pace }, { last }] = [this.#config, this.#span];
-    this.#wantedPeriod = adaptPeriod(pace, this.#wantedPeriod, this.#span, this.#hostClock);
+    // Workers that wait at a barrier say nothing about the link.
+    if (last < this.#stop)
+      this.#wantedPeriod = adaptPeriod(pace, this.#wantedPeriod, this.#span, this.#hostClock);
     this.#span = planSpan(pace, last, this.#agreedPeriod);
     this.#agreedPeriod = Infinity;
     this.#round += 1;

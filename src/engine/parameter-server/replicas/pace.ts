@@ -6,13 +6,17 @@
 import type { Range } from '../../../base/ranges.ts';
 
 export type Pace = {
+  readonly clocks: number;
   readonly passClocks: number;
+  /** True if the user has bounded the staleness. */
+  readonly isExplicit: boolean;
   readonly maxPeriod: number;
   readonly overlap: number;
   /** A worker may begin clock c when the rounds of c − lag clocks have been applied. */
   readonly lag: number;
-  /** The lag at the start of a training and at the end of each pass. It changes by 1 in `rampClocks` clocks. */
+  /** The lag at both ends of a training, and at the end of each pass. From there it rises by 1 in `rampClocks` clocks. */
   readonly endLag: number;
+  readonly passLag: number;
   readonly rampClocks: number;
 };
 
@@ -24,25 +28,33 @@ const [periodMax, endLagMax, rampClocksMax] = [16, 4, 4];
  * tolerate a long period, but hardly any overlap: its steps correct once more what the round under way has corrected.
  */
 export function choosePace(
-  { passClocks, hosts }: Readonly<Record<'passClocks' | 'hosts', number>>,
+  { clocks, passClocks, hosts }: Readonly<Record<'clocks' | 'passClocks' | 'hosts', number>>,
   { staleness, isExplicit }: { readonly staleness: number; readonly isExplicit: boolean },
 ): Pace {
-  const fit = (clocks: number) => Math.max(1, Math.min(periodMax, Math.floor(clocks)));
+  const fit = (count: number) => Math.max(1, Math.min(periodMax, Math.floor(count)));
   const least = Math.ceil(staleness / 2);
   const maxPeriod = fit(passClocks / (4 * hosts));
-  const overlap = isExplicit ? least : Math.max(least, fit(passClocks / hosts ** 3));
+  const tolerated = isExplicit ? 1 : fit(passClocks / hosts ** 3);
+  const overlap = Math.max(least, tolerated);
   const lag = isExplicit ? least : maxPeriod + overlap - 1;
+  const endLag = Math.min(least, endLagMax);
   const ramp = {
-    endLag: Math.min(least, endLagMax),
+    endLag,
+    passLag: Math.max(endLag, tolerated),
     rampClocks: Math.min(hosts - 1, rampClocksMax),
   };
-  return { passClocks, maxPeriod, overlap, lag, ...ramp };
+  return { clocks, passClocks, isExplicit, maxPeriod, overlap, lag, ...ramp };
 }
 
-/** Copies drift apart fastest at the start. And any pass may be the last, after which nothing corrects an overshoot. */
-function computeLag({ passClocks, lag, endLag, rampClocks }: Pace, clock: number): number {
-  const distance = Math.min(clock, passClocks - 1 - (clock % passClocks));
-  return Math.min(lag, endLag + Math.floor(distance / rampClocks));
+/**
+ * Copies drift apart fastest at the start, and after the end nothing corrects an overshoot. Any pass may turn out to be the last,
+ * but each halving of the lag costs a round trip, so the others end with the overlap that the hosts tolerate.
+ */
+function computeLag(pace: Pace, clock: number): number {
+  const { clocks, passClocks, lag, endLag, passLag, rampClocks } = pace;
+  const rise = (distance: number) => Math.floor(Math.max(0, distance) / rampClocks);
+  const inRun = endLag + rise(Math.min(clock, clocks - 1 - clock));
+  return Math.min(lag, inRun, passLag + rise(passClocks - 1 - (clock % passClocks)));
 }
 
 /** True if a worker may begin `clock` while the round of `span` is not applied yet. */
