@@ -67,8 +67,8 @@ const needsFormat8 = ({
 
 /**
  * True if a reader of format 8 would clip a stack's log odds at another probability, ignore a recommender's trends, a range factor, remainders, thresholds or the
- * sign of a margin, lose the offsets of a list or a member, find no date to count days from, or not know the interval of trees
- * or the code of unknown categories.
+ * sign of a margin, lose the offsets of a list or a member, find no date to count days from, or not know the interval of trees,
+ * the code of unknown categories or sparse landmarks.
  */
 function needsFormat9(facts: AnyFacts): boolean {
   if (facts.program !== undefined) return false;
@@ -83,6 +83,7 @@ function needsFormat9(facts: AnyFacts): boolean {
     (facts.schema?.named === false &&
       facts.schema.features.some(({ part }) => part?.of === 'days' && part.since !== '')) ||
     facts.schema?.features.some((feature) => 'otherCode' in feature) ||
+    (facts.kernel === 'rbf' && 'entries' in facts) ||
     ('trees' in facts && 'low' in Object(facts['interval'])) ||
     members.some(({ inputs }) => inputs?.some((input) => 'minProbability' in input)) ||
     [...members, ...(facts.targets ?? [])].some((part) => needsFormat9(part.facts))

@@ -76,7 +76,7 @@ test('planSpan: two hosts shorten their rounds only at the ends of the run, and 
     const shape = { clocks: 384, passClocks: 128, hosts };
     const own = choosePace(shape, { staleness: 1, isExplicit: false });
     const lengths: number[] = [];
-    for (let first = 128 * pass; first < 128 * (pass + 1); first += lengths.at(-1)!)
+    for (let first = 128 * pass; first < 128 * (pass + 1); first += lengths.at(-1))
       lengths.push(planSpan(own, first, own.maxPeriod).last - first);
     return lengths;
   };

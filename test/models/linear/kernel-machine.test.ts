@@ -1,5 +1,5 @@
 // The RBF kernel learns nonlinear boundaries. ../oracles/linear.test.ts checks its optimum.
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -93,6 +93,7 @@ test('svm --kernel rbf: sparse rows give the machine of their dense copy, and st
       assert.ok(Math.abs(scores[i]! - wanted[i]!) < 0.02, `${i}: ${scores[i]}, not ${wanted[i]}`);
       assert.ok(Math.abs(loaded.predictProbaOne(row)[0]! - batch[i]![0]!) < 1e-4, `row ${i} alone`);
     });
+    assert.is(JSON.parse(readFileSync(join(saved, 'model.json'), 'utf8')).format, 9);
     assert.ok(statSync(join(saved, 'weights.safetensors')).size < dense.length * columns);
   }
 });
