@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createRandom } from '../../../bench/quality/random.ts';
+import { findFitted } from '../../../src/apps/api/fitted/fitted.ts';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
 import * as P from '../../../src/index.ts';
 
@@ -90,5 +91,17 @@ test('larger batches add trees, and an explicit number leaves the saved trees al
   const grown = await fit(name, { warmStart: first, nEstimators: 21 }, drawRows(200));
   assert.equal(await grown.estimators[0].predict(rows), await first.estimators[0].predict(rows));
 });
+
+for (const name of ['RandomForestRegressor', 'GradientBoostingRegressor']) {
+  test(`${name}: an update stores the column statistics of all rows so far`, async () => {
+    const [early, late] = [drawRows(300), drawRows(30).map((row) => ({ ...row, a: row.a + 5 }))];
+    const updated = await fit(name, { warmStart: await fit(name, {}, early) }, late);
+    const { means, deviations } = findFitted(updated)!.facts.seen!;
+    const all = [...early, ...late].map(({ a }) => a);
+    const mean = sumBy(all, Number) / all.length;
+    assertNear(means[0]!, mean);
+    assertNear(deviations[0]!, Math.sqrt(sumBy(all, (a) => (a - mean) ** 2) / all.length));
+  });
+}
 
 test.run();

@@ -29,6 +29,7 @@ import { hasEndedEarly } from '../train/run.ts';
 import type { Axes, PartialUpdate, UpdateStart } from './axes.ts';
 import { addSeenWeight, computeBatchShare, omitsClass, sayShare, showsChange } from './evidence.ts';
 import { keepAbsentClasses, measureColumnUnits } from './keep-absent.ts';
+import { poolStats } from './pool-stats.ts';
 import { findChangedOption } from './saved-options.ts';
 
 type Batch = Omit<UpdateStart, 'classWeights'> & {
@@ -121,12 +122,10 @@ async function measureLoss(
 }
 
 /** The saved model, for a model that cannot keep a part of an update. */
-function keepSaved(_: Session, { from, data, fitted }: PartialUpdate): TrainedModel {
-  const { seen } = fitted.facts;
-  const hasGrown = seen !== undefined && from.facts.seen?.means.length !== data.columns;
-  const facts = { ...from.facts, ...(hasGrown && { seen }) };
-  return { model: from.model, facts, tensors: from.tensors };
-}
+const keepSaved = (
+  _: Session,
+  { from: { model, facts, tensors } }: PartialUpdate,
+): TrainedModel => ({ model, facts, tensors });
 
 async function keepShare(
   session: Session,
@@ -217,11 +216,18 @@ export async function limitUpdate(
 ): Promise<{ readonly trained: TrainedModel; readonly updateShare?: number }> {
   const { model, request, axes } = batch;
   const { data, from, options } = request;
-  if (axes.refit === undefined)
-    return { trained: { ...fitted, facts: { ...addSeenWeight(request), ...fitted.facts } } };
+  const [earlier, weight] = [readEarlierWeight(from!) ?? Infinity, weightOf(data)];
+  const { seen } = fitted.facts;
+  const poolSeen = (share: number) => seen && { seen: poolStats(batch, seen, share) };
+  if (axes.refit === undefined) {
+    const isNew = earlier < Infinity && !mayIncludeEarlierRows(request, fitted);
+    const pooled = isNew && poolSeen(weight / (earlier + weight));
+    return {
+      trained: { ...fitted, facts: { ...addSeenWeight(request), ...fitted.facts, ...pooled } },
+    };
+  }
   const whole = { ...fitted, facts: { ...fitted.facts, ...addSeenWeight({ data }) } };
   if (request.isTrial || mayIncludeEarlierRows(request, fitted)) return { trained: whole };
-  const [earlier, weight] = [readEarlierWeight(from!) ?? Infinity, weightOf(data)];
   const changed = findChangedOption(model, from!, options);
   if (changed !== undefined) {
     const rule = msg`warm start: --${changed} differs from that of the saved model`;
@@ -236,6 +242,9 @@ export async function limitUpdate(
   const { seenWeight: _, ...facts } = blended.facts;
   // A larger step than the batch's share has forgotten some of the earlier rows.
   const all = Math.min(earlier + weight, weight / updateShare);
-  const seen = all < Infinity && { seenWeight: Math.fround(all) };
-  return { trained: { ...blended, facts: { ...facts, ...seen } }, updateShare };
+  const pooled = {
+    ...(all < Infinity && { seenWeight: Math.fround(all) }),
+    ...poolSeen(updateShare),
+  };
+  return { trained: { ...blended, facts: { ...facts, ...pooled } }, updateShare };
 }

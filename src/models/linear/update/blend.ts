@@ -24,7 +24,6 @@ import { copyFloats, replaceFloats } from '../../core/warm-start/open-scales.ts'
 import { countPrimalPartitions } from '../solvers/primal/solve.ts';
 import { listOpenColumns, type OpenColumn } from './columns.ts';
 import { findSavedLoss, isJoint } from './loss.ts';
-import { poolStats } from './pool-stats.ts';
 import { linearUpdate, padOutputs, type ListedColumns } from './program.ts';
 
 type SavedPenalty = Partial<Readonly<Record<'C' | 'lambda' | 'l1Ratio', number>>>;
@@ -166,17 +165,13 @@ async function solveUpdate(session: Session, update: PartialUpdate) {
 const lastingFacts = ['C', 'lambda', 'l1Ratio', 'loss', 'columnScales', 'isUncoupled', 'interval'];
 
 function combineFacts(update: PartialUpdate): TrainedModel['facts'] {
-  const { from, fitted, request, share, savedClassCount } = update;
+  const { from, fitted, request, savedClassCount } = update;
   const { columns, classes } = request.data;
   const hasGrown = request.from!.facts.features !== columns || classes.length > savedClassCount;
   const lasting = hasGrown ? lastingFacts : [...lastingFacts, 'estimates'];
   const select = ({ facts }: TrainedModel, isLasting: boolean) =>
     Object.entries(facts).filter(([name]) => lasting.includes(name) === isLasting);
-  const { seen } = fitted.facts;
-  return {
-    ...Object.fromEntries([...select(fitted, false), ...select(from, true)]),
-    ...(seen && { seen: poolStats(update, seen, share) }),
-  };
+  return Object.fromEntries([...select(fitted, false), ...select(from, true)]);
 }
 
 export async function blendLinear(session: Session, update: PartialUpdate): Promise<TrainedModel> {

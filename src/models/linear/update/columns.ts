@@ -8,7 +8,7 @@ import {
 } from '../../core/parallel/moments.ts';
 import { isScalingNonzeros } from '../../core/settings/settings.ts';
 import type { UpdateStart } from '../../core/warm-start/axes.ts';
-import { listSavedColumns } from './pool-stats.ts';
+import { listSavedColumns } from '../../core/warm-start/pool-stats.ts';
 
 /** A column whose weights may change. Squares are taken about `centre`. */
 export type OpenColumn = {

@@ -1,11 +1,13 @@
-// The column statistics of an updated linear model: those of the earlier rows and of the batch together.
+// The column statistics of an updated model: those of the earlier rows and of the batch together.
 import { roundToDigits } from '../../../base/decimal.ts';
-import type { FeatureStats } from '../../core/model.ts';
-import type { UpdateStart } from '../../core/warm-start/axes.ts';
-import { findColumnMapping } from '../../core/warm-start/extend-model.ts';
+import type { FeatureStats } from '../model.ts';
+import type { UpdateStart } from './axes.ts';
+import { findColumnMapping } from './extend-model.ts';
 
 /** For each column of the batch, that of the saved model; −1 for a new one. */
-export function listSavedColumns({ request: { from, data } }: UpdateStart): Int32Array {
+export function listSavedColumns({
+  request: { from, data },
+}: Pick<UpdateStart, 'request'>): Int32Array {
   const [mapping, columns] = [
     findColumnMapping(from!, data),
     new Int32Array(data.columns).fill(-1),
@@ -15,7 +17,11 @@ export function listSavedColumns({ request: { from, data } }: UpdateStart): Int3
 }
 
 /** `share`: the batch's part of all rows. The ranges are the batch's: a warm start widens them itself. */
-export function poolStats(start: UpdateStart, batch: FeatureStats, share: number): FeatureStats {
+export function poolStats(
+  start: Pick<UpdateStart, 'request' | 'from'>,
+  batch: FeatureStats,
+  share: number,
+): FeatureStats {
   const [saved, columns] = [start.from.facts.seen, listSavedColumns(start)];
   if (saved === undefined) return batch;
   const read = (values: readonly number[] | undefined, j: number) => values?.[columns[j]!] ?? 0;
