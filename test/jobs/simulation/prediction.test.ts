@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import { parseCoreList, sharesCores } from '../../../src/base/core-sharing.ts';
 import { splitClock, splitWaits } from '../../../src/engine/runtime/idle-time.ts';
 import { PhaseTimer } from '../../../src/engine/simulator/phase-timer.ts';
+import { describeProtocol } from '../../../src/engine/simulator/protocol-costs.ts';
 import type { SimulateJob, TimeShares } from '../../../src/jobs/job.ts';
 import {
   extrapolate,
@@ -248,6 +249,15 @@ longTest('the CLI prints the scaling prediction and the time breakdown of a real
   ] as TimeShares;
   assert.ok(Math.min(loading, computing, communication, waiting) > 0);
   assert.ok(Math.abs(loading + computing + communication + waiting - 1) < 1e-9);
+});
+
+test('describeProtocol: replicas merge along flat trees on a slow link, unless the staleness is explicit', () => {
+  const countHops = (protocol, roundTripMs: number) =>
+    describeProtocol(protocol, 16, { roundTripMs }).clock.hops;
+  assert.equal(
+    [countHops('replicas', 50), countHops('replicas', 0.1), countHops('bounded-replicas', 50)],
+    [2, 4, 4],
+  );
 });
 
 test.run();
