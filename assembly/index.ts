@@ -25,6 +25,7 @@ export { f64_gemm } from './linalg/gemm64';
 export { symmetric_values, symmetric_rotate, symmetric_reflect } from './linalg/leading-eigen';
 export { rows_floats, rows_stride, row_scale_twice, f32_mirror, sparse_times, sparse_outer, rows_shift, f64_add_floats, factor_columns, factor_rows, rows_extent, rows_complete } from './linalg/products';
 export { rows_add_nonnegative, rows_add_shrunk, rows_add_revised } from './linalg/reduce';
+export { rounded_store, rounded_vectors, rounded_products, rounded_multiply } from './linalg/rounded-rows';
 export { rows_gather, rows_scatter, rows_oldest, f32_add_checked, f32_rows_add, i32_rows_add, rows_repack } from './linalg/rows';
 export { entries_sort, entries_rank, sparse_row_merge } from './linalg/sparse-row';
 export { f32_dot, f32_dot_wide, f32_axpy, f32_add, i32_add, i32_distance, i32_nonzeros, i32_add_atomic, f32_scale, f32_sum_squares, f32_draw, f32_finite } from './linalg/vector';

@@ -12,7 +12,7 @@ import { multiplyRows, SEPARATE } from './tile';
 /** Address of a word after WIDE_TILES_AT, which is 1 if bytes are preferred to 16 bits. */
 @binding const BYTE_PRODUCTS_AT: usize = 516;
 /** With more values, a product could overflow. */
-const MAX_VALUES: i32 = 65536;
+@binding const MAX_BYTE_VALUES: i32 = 65536;
 /** Smaller vectors are quantized as if they had this largest value, so that products of steps do not underflow. */
 const MIN_MAGNITUDE: f32 = 1e-14;
 /** Bound on the rounding of x / step, which is at most 127; and, times the length, on that of a product in f32. */
@@ -33,7 +33,7 @@ export class ByteTerms {
 // @ts-ignore: decorator
 @inline
 export function hasByteProducts(d: i32): bool {
-  return ASC_FEATURE_RELAXED_SIMD && load<i32>(BYTE_PRODUCTS_AT) != 0 && d <= MAX_VALUES;
+  return ASC_FEATURE_RELAXED_SIMD && load<i32>(BYTE_PRODUCTS_AT) != 0 && d <= MAX_BYTE_VALUES;
 }
 
 /** The largest magnitude in a padded vector. Non-negative floats are ordered like their bits. */

@@ -41,6 +41,8 @@ export const limits = {
   /** A prediction runs on the caller's thread up to this many rows, and this number of reads of model parameters. */
   inlineRowsMax: 128,
   inlineWorkMax: 2 ** 22,
+  /** The rounded copy that k-means and PCA keep of the rows of all hosts. With more rows, they do without one. */
+  roundedBytesMax: 512 * MiB,
   /** Neighbours that a radius query finds for all rows of a call. As lists of numbers they take about 1 GiB of the heap. */
   radiusNeighboursMax: 50_000_000,
   /** Slots of a `VectorIndex`. A `Map` holds twice as many entries, and counts deleted ones until half of it are such. */

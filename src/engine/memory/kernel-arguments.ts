@@ -73,6 +73,8 @@ export const kernelArguments = {
   rows_complete: ['count', 'd', 'x', 'width', 'Z', 'V'],
   rows_add_nonnegative: ['count', 'rowBytes', 'rows', 'deltas', 'base'],
   rows_add_shrunk: ['threshold', 'count', 'rowBytes', 'rows', 'deltas', 'base'],
+  rounded_vectors: ['d', 'width', 'units', 'rowBytes', 'block', 'vectors', 'work'],
+  rounded_products: ['d', 'width', 'factor', 'units', 'sums', 'rowBytes', 'block'],
   rows_gather: ['count', 'rowBytes', 'rows', 'base', 'out'],
   rows_scatter: ['count', 'rowBytes', 'rows', 'base', 'from'],
   rows_oldest: ['count', 'rows', 'clocks', 'first', 'last'],

@@ -27,6 +27,8 @@ export const modelArguments = {
   f64_gemm: ['add', 'm', 'n', 'k', 'across', 'along', 'A', 'bBytes', 'B', 'cBytes', 'C', 'work'],
   rows_extent: ['storage', 'count', 'directory', 'd', 'scale', 'weights', 'sums', 'work'],
   rows_add_revised: ['alpha', 'clock', 'stateBytes', 'count', 'rowBytes', 'rows', 'deltas', 'base', 'states'],
+  rounded_store: ['storage', 'count', 'directory', 'd', 'scale', 'weights', 'first', 'means', 'factors', 'panels', 'steps', 'work'],
+  rounded_multiply: ['rows', 'd', 'width', 'vectors', 'panels', 'steps', 'sums', 'work'],
   sparse_row_merge: ['isFloat', 'na', 'aColumns', 'aValues', 'nb', 'bColumns', 'bValues', 'outColumns', 'outValues'],
   active_gradient: ['count', 'entries', 'ends', 'a', 'shift', 'w', 'v', 'out'],
   block_sweep: ['count', 'stride', 'nonNegative', 'G', 'l1', 'l2', 'g', 'u', 'units'],

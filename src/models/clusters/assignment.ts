@@ -1,6 +1,7 @@
 // The assignment step of k-means: finds the nearest centre of each row. Dense rows are searched by
 // assembly/models/kmeans-dense.ts, and rows with few nonzero values by assembly/models/kmeans.ts. The latter keeps a lower
 // bound for each row between passes, which skips distances, and never changes an assignment.
+import { limits } from '../../base/limits.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { storageCode } from '../../engine/dataset/rows/row-index.ts';
 import { align } from '../../engine/memory/address.ts';
@@ -63,8 +64,6 @@ type AssignArgs = Batch & {
 
 /** A loop over the nonzero bytes of a row is faster while density · (clusters + `overhead`) is below `limit`. */
 export const sparseBytes = { overhead: 24, limit: 16 } as const;
-/** Most bytes of the quantized rows of all hosts. More rows are quantized whenever they are searched. */
-const maxCacheBytes = 2 ** 29;
 
 function planAssignment(data: Samples, options: LloydOptions): AssignmentShape {
   const { rows, columns, storage, spill } = data;
@@ -78,7 +77,7 @@ function planAssignment(data: Samples, options: LloydOptions): AssignmentShape {
     maxIter > 0 &&
     batchSize === 0 &&
     spill === undefined &&
-    rows * cachedRowBytes(columns) <= maxCacheBytes;
+    rows * cachedRowBytes(columns) <= limits.roundedBytesMax;
   return { columns, isDense, cachedBytes: isCached ? cachedRowBytes(columns) : 0 };
 }
 

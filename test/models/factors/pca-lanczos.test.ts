@@ -11,7 +11,7 @@ import {
   maxColumnsPerDirection,
   minDirections,
 } from '../../../src/models/factors/pca/covariance.ts';
-import { minSampledRows } from '../../../src/models/factors/pca/lanczos/sample.ts';
+import { minSampledRows } from '../../../src/models/factors/pca/lanczos/solver.ts';
 import { pca } from '../../../src/models/factors/pca/model.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { fitSamples } from '../../helpers/fit-cluster.ts';

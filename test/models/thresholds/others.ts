@@ -18,7 +18,7 @@ import {
   refinedColumnsPerDirection,
 } from '../../../src/models/factors/pca/covariance.ts';
 import { copyShare } from '../../../src/models/factors/pca/lanczos/ritz.ts';
-import { minSampledRows } from '../../../src/models/factors/pca/lanczos/sample.ts';
+import { minSampledRows } from '../../../src/models/factors/pca/lanczos/solver.ts';
 import { maxFloatConditioning } from '../../../src/models/mixture/program.ts';
 import { maxTreeColumns } from '../../../src/models/neighbours/scan.ts';
 import {

@@ -9,7 +9,7 @@
 //   the same sums             minReducedBytes, relayedBytesMax, MAX_DIRECT_CENTRES, MAX_DIRECT_TERMS,
 //                             MAX_UNPACKED_FILTERS, and the limits of Winograd convolutions
 //   a cost, not a size        linear: rowCellCost, which only decides when a Newton step changes to a factor
-//   the same optimum          linear: lowRankSize; pca: minStreamedEntries; neighbours: the sample and costs of shorten.ts
+//   the same optimum          linear: lowRankSize; pca: minStreamedEntries, roundedBytesMax; neighbours: the sample and costs of shorten.ts
 //   no effect on the loss     minHoldoutRows of prediction intervals; a mixture's least responsibilities
 import { linearThresholds } from './linear.ts';
 import { otherThresholds } from './others.ts';

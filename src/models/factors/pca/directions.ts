@@ -151,9 +151,11 @@ export function directionBytes(
   estimate: SizeEstimate,
   { nComponents, partitions }: Readonly<Record<'nComponents' | 'partitions', number>>,
 ): number {
-  // Any address of the variances gives the same buffers.
-  const lanczos = lanczosBytes(estimate, { nComponents, variances: 0, partitions });
-  if (!suitsCovariance(estimate.data, { nComponents, tol: 1 })) return lanczos;
+  const isRefinement = suitsCovariance(estimate.data, { nComponents, tol: 1 });
+  // Any addresses give the same buffers.
+  const addresses = { variances: 0, initialVectors: Number(isRefinement) };
+  const lanczos = lanczosBytes(estimate, { nComponents, partitions, ...addresses });
+  if (!isRefinement) return lanczos;
   const options = { nComponents };
   return lanczos + estimateBufferBytes(covarianceProgram, estimate, { options, partitions });
 }

@@ -6,13 +6,14 @@
 // A pass multiplies about as many vectors as were requested, and ends with a Rayleigh-Ritz step. A random start has a
 // band of one narrow block. Wide data iterates on Y Yᵀ, whose eigenvectors u are shorter, and ends with v = Yᵀ u.
 //
-// Tall, dense data starts from the leading vectors of a sample (sample.ts). After each pass, the sample's products
-// extend the basis beyond the exact ones, and the next pass starts from the result. Only passes over all rows decide
-// the values and the gap.
+// Large dense data starts from the leading vectors of an estimate of C: from a sample of the rows (sample.ts), or from
+// all rows in 7 bits (rounded.ts). After each pass, the estimate's products extend the basis beyond the exact ones, and
+// the next pass starts from the result. Rounding leaves so small an error that the result may need no further pass.
 //
 // Products are f32, and those of a random vector are off by a share of the largest eigenvalue. That hides much smaller
 // ones, as when columns have other units. The search then refines: it starts again from its Ritz vectors, which hardly
 // touch the large directions.
+import { maxBy, upTo } from '../../../../base/lists.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import { countEntries } from '../../../core/train/run.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../../core/train/size-estimate.ts';
@@ -38,18 +39,19 @@ import {
   prepareOperator,
 } from './operator.ts';
 import { computeRitzPairs, mayHideCopies, type RitzPairs } from './ritz.ts';
-import { measureUnseenVariance, suitsSample } from './sample.ts';
+import { multiplyRounded } from './rounded.ts';
+import { measureUnseenVariance } from './sample.ts';
 import { solver, type Driver, type LanczosOptions, type State } from './solver.ts';
 
 function createState(ctx: Driver, band: number): State {
-  const { d, k, hasRowSide } = ctx.shape;
+  const { d, k, hasRowSide, estimate } = ctx.shape;
   const { initialVectors, initialPasses = 0 } = ctx.options;
   const isWarm = initialVectors > 0;
   const state: State = {
     pass: initialPasses,
     gap: 0,
     seed: ctx.prng.below(2 ** 30),
-    side: hasRowSide && !isWarm ? 'rowBasis' : 'columnBasis',
+    side: hasRowSide && !isWarm && !estimate ? 'rowBasis' : 'columnBasis',
     isRefining: initialPasses > 0,
     ...describeEmptyBasis(ctx, band),
   };
@@ -110,48 +112,96 @@ function* extractRitzVectors(
 const lacksRoom = ({ ctx, state, length }: Basis) =>
   Math.min(length, state.size + ctx.shape.passSize) > state.capacity;
 
-/** A pass must divide the gap by this much, or the search goes on without the sample. */
-const minSampleGain = 4;
-/** The sample's products divide the gap by this much at most: its own error would hide any further gain. */
-const maxSampleGain = 30;
+/** A pass must divide the gap by this much, or the search goes on without the estimate. */
+const minEstimateGain = 4;
+/** The estimate's products divide the gap by this much at most: its own error would hide any further gain. */
+const maxEstimateGain = 30;
 /** The sample is used if it lacks at most this share of the last requested variance. */
 const maxUnseenShare = 0.1;
+/** About the error of a product with rounded rows, as a share of a requested variance. */
+const roundingGap = 4e-3;
 
-/** Continues the search with the sample's products, and restarts from the Ritz vectors. Returns their variances. */
-function* followSample(basis: Basis): TaskSteps<readonly number[]> {
+/** Runs a pass with the estimate's products. The first `exactCount` vectors have exact ones. */
+function* expandByEstimate(basis: Basis, exactCount: number): TaskSteps<RitzPairs> {
   const { ctx, state, length } = basis;
-  const { blockSize, passSize } = ctx.shape;
-  const [exactCount, target] = [state.m, Math.max(ctx.options.tol / 2, state.gap / maxSampleGain)];
-  let pairs: RitzPairs;
-  do {
-    for (const end = Math.min(length, state.m + passSize); state.m < end;) {
-      const count = Math.min(blockSize, end - state.m);
-      loadBlock(basis, state.m, count);
-      yield* multiplyCovariance(ctx, true);
-      appendProducts(basis, count);
-    }
-    adoptFirstProducts(basis, exactCount);
-    pairs = computeRitzPairs(basis);
-  } while (pairs.gap > target && !pairs.needsRefinement && !lacksRoom(basis));
-  yield* extractRitzVectors(basis, pairs, describeEmptyBasis(ctx, passSize));
-  return pairs.values;
+  const { blockSize, passSize, estimate } = ctx.shape;
+  for (const end = Math.min(length, state.m + passSize); state.m < end;) {
+    const count = Math.min(blockSize, state.band, end - state.m);
+    loadBlock(basis, state.m, count);
+    yield* estimate === 'rounded' ? multiplyRounded(ctx, count) : multiplyCovariance(ctx, true);
+    appendProducts(basis, count);
+  }
+  adoptFirstProducts(basis, exactCount);
+  return computeRitzPairs(basis);
 }
+
+/**
+ * The gap of Ritz vectors that the rounded rows have corrected; infinite if only a pass can tell. The first `exactCount`
+ * coordinates have exact products, and the error of the others' products is no larger than the gap that those have shown.
+ */
+function estimateGap({ ctx, state }: Basis, pairs: RitzPairs, exactCount: number): number {
+  if (ctx.shape.estimate !== 'rounded' || pairs.needsRefinement) return Infinity;
+  const measureCorrection = (t: number) =>
+    Math.hypot(...upTo(state.m - exactCount).map((i) => pairs.vectors(exactCount + i, t)));
+  return pairs.gap + Math.max(state.gap, roundingGap) * maxBy(upTo(ctx.shape.k), measureCorrection);
+}
+
+/** Continues the search with the estimate's products, as long as they help and the basis has room. */
+function* followEstimate(basis: Basis): TaskSteps<RitzPairs> {
+  const [{ tol }, { m: exactCount, gap: before }] = [basis.ctx.options, basis.state];
+  const target = Math.max(tol / 2, before / maxEstimateGain);
+  for (;;) {
+    const pairs = yield* expandByEstimate(basis, exactCount);
+    const gap = estimateGap(basis, pairs, exactCount);
+    if (gap <= tol || pairs.gap <= target || pairs.needsRefinement || lacksRoom(basis))
+      return { ...pairs, gap };
+  }
+}
+
+const restartFrom = (basis: Basis, pairs: RitzPairs) =>
+  extractRitzVectors(basis, pairs, describeEmptyBasis(basis.ctx, basis.ctx.shape.passSize));
 
 /** The state with the sample's leading directions; undefined if the sample does not represent the rows. */
 function* startFromSample(ctx: Driver): TaskSteps<State | undefined> {
   const unseen = yield* measureUnseenVariance(ctx);
-  const state = { ...createState(ctx, ctx.shape.passSize), gap: 1, usesSample: true };
-  const values = yield* followSample(openBasis(ctx, state));
-  return unseen <= maxUnseenShare * values[ctx.shape.k - 1]! ? state : undefined;
+  const state = { ...createState(ctx, ctx.shape.passSize), gap: 1, usesEstimate: true };
+  const basis = openBasis(ctx, state);
+  const pairs = yield* followEstimate(basis);
+  yield* restartFrom(basis, pairs);
+  return unseen <= maxUnseenShare * pairs.values[ctx.shape.k - 1]! ? state : undefined;
+}
+
+/** The state with the leading directions of the rounded rows. */
+function* startFromRounded(ctx: Driver, band: number): TaskSteps<State> {
+  const [{ maxIter, tol }, { passSize }] = [ctx.options, ctx.shape];
+  const state = { ...createState(ctx, band), gap: 1, usesEstimate: true };
+  const basis = openBasis(ctx, state);
+  let pairs = yield* expandByEstimate(basis, 0);
+  for (let pass = 1; pass < maxIter && !ctx.ending; pass++) {
+    if (!(pairs.gap > Math.max(tol, roundingGap)) || pairs.needsRefinement) break;
+    if (lacksRoom(basis)) shrinkBasis(basis, pairs);
+    pairs = yield* expandByEstimate(basis, 0);
+  }
+  if (band < passSize && mayHideCopies(basis, pairs, roundingGap))
+    return yield* startFromRounded(ctx, passSize);
+  yield* restartFrom(basis, pairs);
+  return state;
+}
+
+/** Returns better Ritz pairs if they meet the tolerance. Otherwise the next pass begins with them. */
+function* correctByEstimate(basis: Basis): TaskSteps<RitzPairs | undefined> {
+  const pairs = yield* followEstimate(basis);
+  if (pairs.gap <= basis.ctx.options.tol) return pairs;
+  yield* restartFrom(basis, pairs);
+  return undefined;
 }
 
 /** Makes room for the next pass, or starts a refinement. */
 function* restartIfNeeded(basis: Basis, pairs: RitzPairs): TaskSteps<void> {
-  const { ctx, state } = basis;
-  const { passSize } = ctx.shape;
+  const { state } = basis;
   const isFull = lacksRoom(basis);
   if (pairs.needsRefinement || (isFull && state.isRefining)) {
-    yield* extractRitzVectors(basis, pairs, describeEmptyBasis(ctx, passSize));
+    yield* restartFrom(basis, pairs);
     state.isRefining = true;
   } else if (isFull) shrinkBasis(basis, pairs);
 }
@@ -159,15 +209,16 @@ function* restartIfNeeded(basis: Basis, pairs: RitzPairs): TaskSteps<void> {
 /** Results: the buffer `vectors` (f32), and `values` (f64): the gap, the number of passes, and the eigenvalues. */
 export const lanczosProgram = solver.program(['vectors', 'values'], function* (ctx) {
   const { options, buffers } = ctx;
-  const { d, k, blockSize, passSize } = ctx.shape;
+  const { d, k, narrowSize, passSize, estimate } = ctx.shape;
   prepareOperator(ctx);
   let needsGram = ctx.shape.hasGram;
   let pairs!: RitzPairs;
   const end = yield* walkPasses<LanczosOptions, TaskCall, unknown, State>(ctx, {
     *begin() {
       if (options.initialVectors > 0) return createState(ctx, passSize);
-      const sampled = suitsSample(ctx) ? yield* startFromSample(ctx) : undefined;
-      return sampled ?? createState(ctx, blockSize);
+      if (estimate === 'rounded') return yield* startFromRounded(ctx, narrowSize);
+      const sampled = estimate === 'sample' ? yield* startFromSample(ctx) : undefined;
+      return sampled ?? createState(ctx, narrowSize);
     },
     *pass(state) {
       if (needsGram && state.side === 'rowBasis') yield* computeGram(ctx);
@@ -178,15 +229,19 @@ export const lanczosProgram = solver.program(['vectors', 'values'], function* (c
       const needsWiderBand =
         options.magnitudes !== undefined && hasSettled && mayHideCopies(basis, pairs);
       state.pass += 1;
-      if (hasSettled || minSampleGain * pairs.gap > state.gap) delete state.usesSample;
+      if (!estimate || hasSettled || minEstimateGain * pairs.gap > state.gap)
+        delete state.usesEstimate;
       state.gap = needsWiderBand ? 1 : pairs.gap;
+      const mayContinue = state.pass < options.maxIter && !ctx.ending;
+      const corrected =
+        state.usesEstimate && mayContinue ? yield* correctByEstimate(basis) : undefined;
+      if (corrected) [pairs, state.gap] = [corrected, corrected.gap];
       const explained = pairs.values.slice(0, k).reduce((a, b) => a + b, 0);
       ctx.report({ iteration: state.pass, gap: state.gap, explained });
-      if (!(state.gap > options.tol) || state.pass >= options.maxIter || ctx.ending) return true;
+      if (!(state.gap > options.tol) || !mayContinue) return true;
       if (needsWiderBand)
         fillBand(openBasis(ctx, Object.assign(state, describeEmptyBasis(ctx, passSize))));
-      else if (state.usesSample) yield* followSample(basis);
-      else yield* restartIfNeeded(basis, pairs);
+      else if (!state.usesEstimate) yield* restartIfNeeded(basis, pairs);
       return false;
     },
     checkpoint: (state) => ({
@@ -206,5 +261,6 @@ export const lanczosBytes = (
   {
     partitions,
     ...options
-  }: Pick<LanczosOptions, 'nComponents' | 'variances'> & { readonly partitions: number },
+  }: Pick<LanczosOptions, 'nComponents' | 'variances'> &
+    Partial<Pick<LanczosOptions, 'initialVectors'>> & { readonly partitions: number },
 ): number => estimateBufferBytes(lanczosProgram, sizeEstimate, { options, partitions });

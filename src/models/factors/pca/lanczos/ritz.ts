@@ -100,8 +100,9 @@ export const copyShare = 1e-3;
 /**
  * A Krylov space has at most `band` eigenvectors of a multiple eigenvalue, as of balanced categories. True if that many
  * agree within their errors, so that further copies could displace the last requested value by more than the tolerance.
+ * `noise`: the share by which estimated products may set copies apart.
  */
-export function mayHideCopies(basis: Basis, eigen: Eigen): boolean {
+export function mayHideCopies(basis: Basis, eigen: Eigen, noise = 0): boolean {
   const [{ ctx, state, length }, { values }] = [basis, eigen];
   const { k } = ctx.shape;
   const tol = Math.max(ctx.options.tol, minError);
@@ -109,7 +110,9 @@ export function mayHideCopies(basis: Basis, eigen: Eigen): boolean {
   const endsCluster = (value: number, t: number) => {
     if (!(value > (1 + 2 * tol) * last)) return false;
     const error = Math.hypot(...computeResidual(basis, eigen, t + state.band - 1)) / value;
-    return values[t]! <= (1 + 2 * Math.min(tol, Math.max(copyShare, error))) * value;
+    return (
+      values[t]! <= (1 + 2 * Math.max(noise, Math.min(tol, Math.max(copyShare, error)))) * value
+    );
   };
   return state.m < length && values.slice(state.band - 1, k).some(endsCluster);
 }

@@ -8,18 +8,6 @@ import { solver, type Driver } from './solver.ts';
 /** The sample has the first `runRows` of every `periodRows` rows. */
 const [runRows, periodRows] = [64, 1024];
 
-/**
- * Rows from which a sample of them pays for up to 16 directions. Its error grows with the number of directions, and falls
- * with the root of its size.
- */
-export const minSampledRows = 2 ** 15;
-
-export const suitsSample = ({ shape: { n, passSize, hasRowSide, data }, options }: Driver) =>
-  options.variances !== undefined &&
-  data.storage !== 'csr' &&
-  !hasRowSide &&
-  n >= minSampledRows * Math.max(1, passSize / 16) ** 2;
-
 /** The factor by which a sum over the sample estimates that over all rows. */
 export const findSampleFactor = ({ shape: { n } }: Driver): number =>
   n / (runRows * Math.floor(n / periodRows) + Math.min(runRows, n % periodRows));

@@ -1,5 +1,14 @@
 // The options, buffers and state of the Lanczos solver (program.ts).
+import { limits } from '../../../../base/limits.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import { align } from '../../../../engine/memory/address.ts';
+import { MAX_BYTE_VALUES } from '../../../../engine/memory/bindings/linalg/bytes.ts';
+import {
+  ROUNDED_BLOCK_ROWS,
+  roundedRowBytes,
+  roundedVectorBytes,
+  roundedWorkBytes,
+} from '../../../../engine/memory/bindings/linalg/rounded-rows.ts';
 import type { Setup } from '../../../../engine/program/program.ts';
 import { f32, f64, u8 } from '../../../core/solver/buffers.ts';
 import { Solver } from '../../../core/solver/solver.ts';
@@ -22,7 +31,7 @@ export type LanczosOptions = {
   readonly gaps?: boolean;
   /** Address of d f64, the root mean square of each scaled column. Without it small eigenvalues stay inexact. */
   readonly magnitudes?: number;
-  /** Address of d f64, the variance of each scaled column. Without it blocks stay narrow, and no sample is used (sample.ts). */
+  /** Address of d f64, the variance of each scaled column. Without it blocks stay narrow, and all products are exact. */
   readonly variances?: number;
 };
 
@@ -36,7 +45,7 @@ const directionsPerWidth = 64;
 /** Dense blocks of many directions have the width of one wide tile, which reads the rows in place. */
 const tileWidth = 16;
 /** So many values exceed the caches. A scan then waits for memory or the disk, so few directions fill a tile too. */
-const minStreamedEntries = 2 ** 24;
+export const minStreamedEntries = 2 ** 24;
 /** The row side scans the data twice per product, so its vectors must be this many times shorter. */
 export const minColumnsPerRow = 2;
 /** The Gram matrix costs half a product per row, and saves those of several passes. */
@@ -44,21 +53,66 @@ export const maxGramRowsPerDirection = 24;
 /** Rows whose columns of the Gram matrix are computed in one scan. */
 export const gramBatch = 64;
 
-function computeShape({ data, options: { nComponents: k, variances } }: Setup<LanczosOptions>) {
-  const { columns: d, rows: n, storage } = data as Samples;
+/** The widest block. A scan of streamed rows multiplies all pending vectors at once, if they are no more. */
+const maxBlockSize = 192;
+/**
+ * Rows from which a sample of them pays for up to 16 directions. Its error grows with the number of directions, and falls
+ * with the root of its size.
+ */
+export const minSampledRows = 2 ** 15;
+
+/** What stands in for most scans of large dense data: sample.ts or rounded.ts. It is the same in memory and on disk. */
+function chooseEstimate(
+  { rows, columns, storage }: Samples,
+  { variances, initialVectors, gaps }: LanczosOptions,
+  {
+    passSize,
+    hasRowSide,
+    hasGram,
+  }: Record<'hasRowSide' | 'hasGram', boolean> & { passSize: number },
+) {
+  if (variances === undefined || storage === 'csr' || initialVectors > 0) return undefined;
+  if (!hasRowSide && rows >= minSampledRows * Math.max(1, passSize / 16) ** 2) return 'sample';
+  const fits = columns <= MAX_BYTE_VALUES && rows * columns <= limits.roundedBytesMax;
+  return fits && !hasGram && gaps !== true && rows * columns >= minStreamedEntries
+    ? 'rounded'
+    : undefined;
+}
+
+function computeShape({
+  data,
+  options,
+  partitions,
+}: Setup<LanczosOptions> & { readonly data: Samples }) {
+  const [{ columns: d, rows: n, storage }, { nComponents: k, variances }] = [data, options];
   const width = (storage === 'csr' ? 4 : 8) * Math.ceil((k + oversampling) / directionsPerWidth);
   const passSize = width * Math.ceil((k + oversampling) / width);
-  const isStreamed = variances !== undefined && n * d >= minStreamedEntries;
+  const isStreamed = variances !== undefined && storage !== 'csr' && n * d >= minStreamedEntries;
   const fillsTile = isStreamed ? passSize >= tileWidth : passSize > 2 * tileWidth;
-  const blockSize = storage !== 'csr' && fillsTile ? tileWidth : width;
+  const narrowSize = storage !== 'csr' && fillsTile ? tileWidth : width;
   const hasRowSide = passSize < n && minColumnsPerRow * n <= d;
   const hasGram = hasRowSide && storage !== 'csr' && n <= maxGramRowsPerDirection * passSize;
+  const estimate = chooseEstimate(data, options, { passSize, hasRowSide, hasGram });
+  const isWide = estimate === 'rounded' || (isStreamed && options.initialVectors > 0);
+  const blockSize = isWide
+    ? align(Math.ceil(passSize / Math.ceil(passSize / maxBlockSize)), 8)
+    : narrowSize;
+  // Each partition begins a new panel of 8 rows.
+  const slack = 1 + 7 / Math.max(1, Math.floor(n / partitions));
   const restartSize = passSize + Math.max(16, paddedWidth(passSize / 4));
   return {
     d,
     n,
     k,
     blockSize,
+    /** The band of a random start. */
+    narrowSize: Math.min(narrowSize, blockSize),
+    estimate,
+    /** The room for a rounded row; 0 if they are not kept. */
+    roundedBytes:
+      estimate === 'rounded' && data.spill === undefined
+        ? Math.ceil(slack * roundedRowBytes(d))
+        : 0,
     passSize,
     restartSize,
     hasRowSide,
@@ -78,6 +132,7 @@ export const solver = new Solver({
   buffers(shape) {
     const { d, n, k, blockSize, passSize, hasRowSide, hasGram, data } = shape;
     const capacity = countCapacity(shape, passSize);
+    const rounds = Number(shape.estimate === 'rounded');
     return {
       ...factorBuffers(data, blockSize),
       shift: f32(blockSize),
@@ -88,6 +143,10 @@ export const solver = new Solver({
       ones: f64(hasRowSide ? n : 0),
       rowBlock: f32(hasRowSide ? n * blockSize : 0),
       batchPanels: f32(hasGram ? gramBatch * d : 0),
+      factors: f32(rounds * align(d, 4)),
+      units: f64(rounds * d),
+      roundedBlock: u8(rounds * blockSize * roundedVectorBytes(d)),
+      roundedSums: f32(rounds * blockSize * roundedRowBytes(d)),
       rowBasis: f64(hasRowSide ? n * capacity : 0),
       columnBasis: f64(d * capacity),
       projected: f64(capacity * capacity),
@@ -101,10 +160,19 @@ export const solver = new Solver({
     gram: f32(hasGram ? n * n : 0),
     batch: f32(hasGram ? gramBatch * d : 0),
   }),
+  perRow: ({ roundedBytes }) => ({
+    rounded: u8(roundedBytes),
+    steps: f32(Number(roundedBytes > 0)),
+  }),
   hasPlainTasks: () => true,
-  constants: ['scales'],
-  workBytes: ({ data, blockSize, hasGram }) =>
-    productBytes(data, Math.max(blockSize, hasGram ? gramBatch : 0)),
+  constants: ['scales', 'factors'],
+  workBytes: ({ d, data, blockSize, hasGram, estimate }) =>
+    Math.max(
+      productBytes(data, Math.max(blockSize, hasGram ? gramBatch : 0)),
+      estimate === 'rounded'
+        ? roundedWorkBytes(d, blockSize) + ROUNDED_BLOCK_ROWS * (roundedRowBytes(d) + 4)
+        : 0,
+    ),
   hasReplicableDriver: () => true,
 });
 export type Driver = typeof solver.Driver;
@@ -126,6 +194,6 @@ export type State = {
   kept: number;
   /** True if the initial vectors were nearly eigenvectors. */
   isRefining: boolean;
-  /** True while a sample of the rows corrects the Ritz vectors between two passes. */
-  usesSample?: boolean;
+  /** True while estimated products correct the Ritz vectors between two passes. */
+  usesEstimate?: boolean;
 };
