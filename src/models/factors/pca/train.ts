@@ -80,7 +80,8 @@ async function prepareColumns(session: Session, { data, from, options }: Request
   const factor = standardize ? 1 : chooseRangeFactor(extent, MAX_CUBED_SIZE);
   const scales = factor === 1 ? stored : stored.map((scale) => factor * scale);
   const columnVariances = deviations.map((x, j) => (x * scales[j]!) ** 2);
-  const total = columnVariances.reduce((sum, x) => sum + x, 0);
+  // Rounding removes the bits that depend on the number of hosts.
+  const total = Math.fround(columnVariances.reduce((sum, x) => sum + x, 0));
   const magnitudes = allocateDoubles(
     arena,
     means.map((mean, j) => scales[j]! * Math.sqrt(mean ** 2 + deviations[j]! ** 2)),

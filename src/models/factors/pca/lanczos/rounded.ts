@@ -61,7 +61,9 @@ const sumProducts = solver.task(
  * as large as the last requested direction. Smaller ones matter less, and stay. Returns that column's variance.
  */
 function chooseUnits({ arena, buffers, options, shape: { d, k } }: Driver): number {
-  const variances = arena.f64.slice(options.variances! / 8, options.variances! / 8 + d);
+  // The last bits of the variances depend on the number of hosts.
+  const at = options.variances! / 8;
+  const variances = arena.f64.subarray(at, at + d).map(Math.fround);
   const positive = variances.filter((variance) => variance > 0).sort();
   const common = positive.at(-Math.min(k, positive.length)) ?? 1;
   buffers.factors.fill(0);
