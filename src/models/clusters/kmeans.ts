@@ -58,10 +58,11 @@ import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings
 import { blendCentres } from './blend.ts';
 import { chooseClusterCount, maxAutoClusters } from './cluster-count.ts';
 import { describeClusters } from './describe.ts';
+import { countClusterPartitions } from './partitions.ts';
 import { kmeansProgram } from './lloyd.ts';
 import { lockStepUnusedOptions } from '../core/options/unused.ts';
 import { weightsOption } from '../core/prepare/sample-weights.ts';
-import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
+import { estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import type { Points } from '../../base/option-text.ts';
 import type { FormValues } from '../core/options/forms.ts';
 import {
@@ -335,7 +336,7 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
   mustNotSpill({ batchSize }) {
     return batchSize > 0 ? msg`--batch-size keeps rows` : undefined;
   },
-  countPartitions: countRowPartitions,
+  countPartitions: countClusterPartitions,
   choosePartitions: chooseRowPartitions,
   needs(estimate, values) {
     const nClusters = values.nClusters === 'auto' ? maxAutoClusters : values.nClusters;
