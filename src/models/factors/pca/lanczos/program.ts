@@ -120,6 +120,8 @@ const maxEstimateGain = 30;
 const maxUnseenShare = 0.1;
 /** About the error of a product with rounded rows, as a share of a requested variance. */
 const roundingGap = 4e-3;
+/** These do not count towards `maxIter`. A flat spectrum takes about ten. */
+const maxRoundedPasses = 100;
 
 /** Runs a pass with the estimate's products. The first `exactCount` vectors have exact ones. */
 function* expandByEstimate(basis: Basis, exactCount: number): TaskSteps<RitzPairs> {
@@ -173,11 +175,11 @@ function* startFromSample(ctx: Driver): TaskSteps<State | undefined> {
 
 /** The state with the leading directions of the rounded rows. */
 function* startFromRounded(ctx: Driver, band: number): TaskSteps<State> {
-  const [{ maxIter, tol }, { passSize }] = [ctx.options, ctx.shape];
+  const [{ tol }, { passSize }] = [ctx.options, ctx.shape];
   const state = { ...createState(ctx, band), gap: 1, usesEstimate: true };
   const basis = openBasis(ctx, state);
   let pairs = yield* expandByEstimate(basis, 0);
-  for (let pass = 1; pass < maxIter && !ctx.ending; pass++) {
+  for (let pass = 1; pass < maxRoundedPasses && !ctx.ending; pass++) {
     if (!(pairs.gap > Math.max(tol, roundingGap)) || pairs.needsRefinement) break;
     if (lacksRoom(basis)) shrinkBasis(basis, pairs);
     pairs = yield* expandByEstimate(basis, 0);
