@@ -14,5 +14,5 @@ export function countClusterPartitions(
   const { nClusters } = options;
   if (typeof nClusters !== 'number') return usual;
   const rows = Math.min(partitionRows.max, partitionRows.perCluster * nClusters);
-  return Math.min(usual, roundPartitions(size.entries / size.columns / rows, minPartitions));
+  return Math.min(usual, roundPartitions(size.entries / (size.columns || 1) / rows, minPartitions));
 }
