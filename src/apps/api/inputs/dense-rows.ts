@@ -12,7 +12,6 @@ import {
   countMatrixColumns,
   isSparse,
   isFlat,
-  readDenseRow,
   checkFlatLength,
 } from './matrix.ts';
 import { isMatrix, isRows, type AnyRow } from './rows.ts';
@@ -53,11 +52,13 @@ export function listRecords(X: Data): Steps<AnyRow[]> {
   );
 }
 
+type Cells = number[] | Float32Array | Float64Array;
+
 type DenseRows = {
   readonly rows: number;
   readonly width: number;
   /** Copies a row to `into`, from index `at` on. Returns false if it has missing values, which become NaN. @throws ERR_CONFIG */
-  copyRow(row: number, into: number[] | Float64Array, at: number): boolean;
+  readonly copyRow: (row: number, into: Cells, at: number) => boolean;
 };
 
 /** `given`: the columns to read of a table. @throws ERR_CONFIG */
@@ -78,20 +79,30 @@ export function* openDenseRows(
       `${message}\nselect the numeric columns; estimators encode and standardize tables themselves`,
     );
   };
+  const copyCells = (
+    cells: ArrayLike<unknown>,
+    from: number,
+    width: number,
+    row: number,
+    into: Cells,
+    at: number,
+  ) => {
+    let isComplete = true;
+    for (let j = 0; j < width; j++) {
+      const cell = cells[from + j];
+      if (Number.isFinite(cell)) into[at + j] = cell as number;
+      else if (Number.isNaN((into[at + j] = readCell(cell, row, j)))) isComplete = false;
+    }
+    return isComplete;
+  };
   const open = (width: number, readRow: (row: number) => ArrayLike<unknown> | undefined) => ({
     rows: countRows(X),
     width,
-    copyRow(row: number, into: number[] | Float64Array, at: number) {
+    copyRow(row: number, into: Cells, at: number) {
       const cells = readRow(row);
       if (cells?.length !== width)
         throw configError(`row ${row} must have ${width} numbers`, cells);
-      let isComplete = true;
-      for (let j = 0; j < width; j++) {
-        const cell = cells[j];
-        if (Number.isFinite(cell)) into[at + j] = cell as number;
-        else if (Number.isNaN((into[at + j] = readCell(cell, row, j)))) isComplete = false;
-      }
-      return isComplete;
+      return copyCells(cells, 0, width, row, into, at);
     },
   });
   const option = `each feature of ${caller}`;
@@ -113,15 +124,22 @@ export function* openDenseRows(
       'sparse or streamed data',
     );
   const width = countMatrixColumns(X);
-  if (isFlat(X)) checkFlatLength(X);
-  return open(width, (row) => readDenseRow(X, row));
+  if (!isFlat(X)) return open(width, (row) => X[row]);
+  checkFlatLength(X);
+  return {
+    rows: countRows(X),
+    width,
+    copyRow: (row, into, at) => copyCells(X.data, row * width, width, row, into, at),
+  };
 }
 
 /** A copy of the rows, with NaN for missing values. @throws ERR_CONFIG */
 export function* readDenseRows(...args: Parameters<typeof openDenseRows>): Steps<number[][]> {
   const dense = yield* openDenseRows(...args);
+  // A copy of doubles has its final layout at once.
+  const blank = Array.from({ length: dense.width }, () => NaN);
   return yield* mapInSteps(dense.rows, cellCost * (1 + dense.width), (row) => {
-    const numbers = Array<number>(dense.width);
+    const numbers = blank.slice();
     dense.copyRow(row, numbers, 0);
     return numbers;
   });

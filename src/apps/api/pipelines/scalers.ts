@@ -68,24 +68,36 @@ function* readColumn(
   return { cells: cells.subarray(0, count), weights: weights?.subarray(0, count) };
 }
 
-function* describeColumn({ cells, weights }: Column): Steps<ColumnStatistics> {
-  if (cells.length === 0) return { mean: 0, variance: 0, min: 0, max: 0 };
-  function* fold(initial: number, add: (result: number, x: number, weight: number) => number) {
-    let result = initial;
-    yield* forEachInSteps(
-      cells.length,
-      4,
-      (i) => (result = add(result, cells[i]!, weights?.[i] ?? 1)),
-    );
-    return result;
-  }
-  const min = yield* fold(Infinity, (least, x) => Math.min(least, x));
-  const max = yield* fold(-Infinity, (most, x) => Math.max(most, x));
-  if (areEqualButForRounding(min, max)) return { mean: min, variance: 0, min, max };
-  const total = yield* fold(0, (sum, _, weight) => sum + weight);
-  const mean = min + (yield* fold(0, (sum, x, weight) => sum + weight * (x - min))) / total;
-  const squares = yield* fold(0, (sum, x, weight) => sum + weight * (x - mean) ** 2);
-  return { mean, variance: squares / total, min, max };
+/** The statistics of all columns, without missing values and rows of weight 0. Each pass reads the rows in their order. */
+function* describeColumns({ values, width, weights }: FeatureRows): Steps<ColumnStatistics[]> {
+  const create = (initial: number) => new Float64Array(width).fill(initial);
+  const [least, most, totals] = [create(Infinity), create(-Infinity), create(0)];
+  const [sums, squares] = [create(0), create(0)];
+  const forEachRow = (visit: (at: number, weight: number) => void) =>
+    forEachInSteps(values.length / width, 2 * width, (row) => {
+      if (weights?.[row] !== 0) visit(row * width, weights?.[row] ?? 1);
+    });
+  yield* forEachRow((at, weight) => {
+    for (let j = 0; j < width; j++) {
+      const x = values[at + j]!;
+      if (Number.isNaN(x)) continue;
+      if (x < least[j]!) least[j] = x;
+      if (x > most[j]!) most[j] = x;
+      totals[j]! += weight;
+    }
+  });
+  yield* forEachRow((at, weight) => {
+    for (let j = 0; j < width; j++) sums[j]! += weight * (values[at + j]! - least[j]!) || 0;
+  });
+  const means = least.map((min, j) => min + sums[j]! / totals[j]!);
+  yield* forEachRow((at, weight) => {
+    for (let j = 0; j < width; j++) squares[j]! += weight * (values[at + j]! - means[j]!) ** 2 || 0;
+  });
+  return Array.from(totals, (total, j) => {
+    const [min, max] = total > 0 ? [least[j]!, most[j]!] : [0, 0];
+    if (areEqualButForRounding(min, max)) return { mean: min, variance: 0, min, max };
+    return { mean: means[j]!, variance: squares[j]! / total, min, max };
+  });
 }
 
 /** Weights below 1 are scaled up, so that every row has a rank. */
@@ -110,10 +122,9 @@ const defineScaler = <Params extends object>(
     fit: (params, args) =>
       withFeatureRows(name, args, function* (features) {
         const columns: ScalerState['columns'][number][] = [];
-        for (let j = 0; j < features.width; j++) {
-          const column = yield* readColumn(features, j);
-          const statistics = yield* describeColumn(column);
-          const sorted = name === 'RobustScaler' ? yield* sortColumn(column) : undefined;
+        for (const [j, statistics] of (yield* describeColumns(features)).entries()) {
+          const sorted =
+            name === 'RobustScaler' ? yield* sortColumn(yield* readColumn(features, j)) : undefined;
           columns.push({ ...statistics, ...createMap(statistics, params, sorted) });
         }
         return new ScalerModel({ name, params, names: features.names, columns });
