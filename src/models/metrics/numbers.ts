@@ -107,6 +107,8 @@ type EvaluationExtras = {
   readonly ends?: Intervals | undefined;
   /** The numbers are days since 1970. */
   readonly dated?: true | undefined;
+  /** The median is NaN, and there are no deciles. */
+  readonly isBrief?: boolean | undefined;
 };
 
 type Intervals = {
@@ -139,6 +141,7 @@ function* buildNumberReport(
     groups,
     ends,
     dated,
+    isBrief,
     peers,
   }: EvaluationExtras & { readonly peers?: Peers | undefined } = {},
 ): Steps<RegressionReport | undefined> {
@@ -159,7 +162,7 @@ function* buildNumberReport(
     rmse: Math.sqrt(squares / total),
     meanAbsoluteError,
     ...(yield* labelled.margin(size, meanAbsoluteError, squares / total)),
-    medianAbsoluteError: yield* computeMedian(labelled, size),
+    medianAbsoluteError: isBrief ? NaN : yield* computeMedian(labelled, size),
     r2: totalSquares > 0 ? 1 - squares / totalSquares : null,
     baseline: {
       value: mean,
@@ -171,7 +174,7 @@ function* buildNumberReport(
     }),
     ...(ends && { interval: yield* evaluateIntervals(labelled, ends, truth) }),
     ...(dated && { isDate: dated }),
-    deciles: yield* computeDeciles(labelled, truth, error),
+    deciles: isBrief ? [] : yield* computeDeciles(labelled, truth, error),
   };
 }
 
@@ -201,6 +204,7 @@ export function createNumberEvaluator(
     exposures,
     ends,
     dated,
+    isBrief,
   }: PredictionBatch & Pick<EvaluationExtras, 'loss'>,
   truth: ArrayLike<number>,
   weights?: RowWeights,
@@ -213,6 +217,7 @@ export function createNumberEvaluator(
     weights,
     groups,
     dated,
+    isBrief,
     exposures: exposures && numbers(),
     ends: ends && { percent: ends.percent, low: numbers(), high: numbers() },
   };

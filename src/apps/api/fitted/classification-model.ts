@@ -17,6 +17,7 @@ import type { ExplainOptions, ShapOptions } from './explain-request.ts';
 import { addRowReaders, type Fitted, type FitSummary } from './fitted.ts';
 import type { ClassLabel, Label, LabelList } from '../inputs/labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
+import { briefScorers } from './brief-score.ts';
 import { Predictor } from './predictor.ts';
 import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
 import { formatForLibrary } from '../options/option-names.ts';
@@ -96,6 +97,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
       labels: 'class',
       read: (predictions) => copyRows(predictions, ({ best }, row) => classes[best[row]!]!),
     });
+    briefScorers.set(this, (input, given) => this.#predictor.evaluateInput(input, given, true));
   }
 
   /**

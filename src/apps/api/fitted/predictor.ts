@@ -359,17 +359,21 @@ export class Predictor<P> {
     return this.evaluateInput({ X, y }, options);
   }
 
-  /** `evaluate`, also for the labels of several targets. */
-  evaluateInput(input: InputData, options: MetadataOptions): Promise<Evaluation> {
+  /** `evaluate`, also for the labels of several targets. `isBrief`: see brief-score.ts. */
+  evaluateInput(input: InputData, options: MetadataOptions, isBrief = false): Promise<Evaluation> {
     // NDCG is a mean over queries, which have no weights.
     const role = this.#group === undefined ? 'sampleWeight' : 'groups';
     return withScoringValues(input.X, [options, role], (rows, own) => {
       const values = { ...own, ...findOffsets(rows, this.fitted, options) };
-      return this.#evaluate({ ...input, X: rows, values }, options?.signal);
+      return this.#evaluate({ ...input, X: rows, values }, options?.signal, isBrief);
     });
   }
 
-  #evaluate(input: InputData, signal: AbortSignal | undefined): Promise<Evaluation> {
+  #evaluate(
+    input: InputData,
+    signal: AbortSignal | undefined,
+    isBrief: boolean,
+  ): Promise<Evaluation> {
     const { labels } = this.#spec;
     const inputOptions = {
       compared: true,
@@ -384,7 +388,7 @@ export class Predictor<P> {
           : `y must have the ${labels === 'class' ? 'labels' : 'numbers'}`;
         throw configError(rule, 'neither');
       }
-      return evaluateModel(session, this.#model, trained, data, { isShown: true });
+      return evaluateModel(session, this.#model, trained, data, { isShown: !isBrief, isBrief });
     });
   }
 

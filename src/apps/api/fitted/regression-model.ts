@@ -10,6 +10,7 @@ import type { ExplainOptions } from './explain-request.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
+import { briefScorers } from './brief-score.ts';
 import { Predictor, missingIntervalRule } from './predictor.ts';
 import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
 import type { RegressionScores } from '../metrics/scores.ts';
@@ -90,6 +91,7 @@ export class RegressionModel {
     this.summary = fitted.summary;
     const kind = { labels: 'number', read: copyNumbers, optionKeys } as const;
     this.#predictor = new Predictor(this, fitted, options, kind);
+    briefScorers.set(this, (input, given) => this.#predictor.evaluateInput(input, given, true));
   }
 
   /** The coefficients of a linear model, one for each of `columns`. @throws ERR_CONFIG for a model that is not linear */

@@ -203,11 +203,19 @@ export async function crossValScore<
 ): Promise<number[]> {
   rejectUnknownOptions('crossValScore', options, { ...foldKeys, scoring: true });
   resolveScoring(options.scoring);
-  const { scoring } = options as CrossValScoreOptions<Evaluated, unknown>;
-  const { results } = await mapFolds({ model, X, y }, options, (fold, _, signal) =>
-    scoreFold(fold, { scoring, signal }),
+  return (await scoreFolds({ model, X, y }, options)).testScore;
+}
+
+/** Cross-validates by one metric. */
+export async function scoreFolds(
+  call: Parameters<typeof mapFolds>[0],
+  { returnTrainScore = false, ...options }: CrossValScoreOptions & { returnTrainScore?: boolean },
+): Promise<FoldColumns> {
+  const scoring = options.scoring as Scoring;
+  const { results } = await mapFolds(call, options, (fold, _, signal) =>
+    scoreFold(fold, { scoring, isAlone: true, returnTrainScore, signal }),
   );
-  return tabulateFolds(results, scoring).testScore;
+  return tabulateFolds(results, scoring);
 }
 
 /** What a method of a fitted model returns for one row. */

@@ -250,8 +250,8 @@ export type FittedFold<Fitted> = {
   readonly fitTime: number;
   readonly test: FoldPart;
   readonly positive: unknown;
-  /** The training rows, with their weights for scoring. */
-  selectTrain(): Steps<FoldPart>;
+  /** The training rows, with their weights for scoring. `isPrivate`: no user's code gets them. */
+  selectTrain(isPrivate: boolean): Steps<FoldPart>;
 };
 
 type FoldCall = Readonly<Record<'train' | 'test', FoldPart>> & Pick<FitOptions, 'signal'>;
@@ -276,9 +276,10 @@ export function* createFolds(
   const splits = yield* createSplits({ X, y, estimator, columns }, attributes, rules);
   const registerPart = createPartRegistry(splits.length > 1 ? features : []);
   function* select(fold: number, side: keyof Split, source: RowMetadata, isPrivate = false) {
-    const rows = { X: features, y, metadata: source };
-    const part = yield* selectPart(rows, splits[fold]![side], isPrivate);
-    if (isPrivate) yield* registerPart(part.X, splits[fold]![side]);
+    // A split may compute its rows on demand.
+    const indices = splits[fold]![side];
+    const part = yield* selectPart({ X: features, y, metadata: source }, indices, isPrivate);
+    if (isPrivate) yield* registerPart(part.X, indices);
     const sampleWeight = splits[fold]!.counts?.[side];
     return sampleWeight ? { ...part, metadata: { ...part.metadata, sampleWeight } } : part;
   }
@@ -321,7 +322,7 @@ export function* createFolds(
       if (options.verbose)
         // oxlint-disable-next-line no-console -- the caller asked for it, and browsers have no stderr
         console.error(`Fold ${fold + 1}/${splits.length}: ${fitTime.toFixed(2)} s`);
-      const selectTrain = () => select(fold, 'train', scored);
+      const selectTrain = (isPrivate: boolean) => select(fold, 'train', scored, isPrivate);
       return { fitted, fitTime, test, selectTrain, positive: named ?? common?.label };
     },
   };

@@ -130,7 +130,7 @@ async function searchGrid(
   // A given penalty would otherwise leave the columns of a table unscaled.
   const model = isMatrix(X) ? base : base.clone({ standardize: true, ...base.params });
   const { cv, scoring, signal } = options;
-  const request = { model: model as never, space, X, y, metadata: call };
+  const request = { model: model as never, space, X, y, metadata: call, isAlone: true };
   const folds = { ...(cv !== undefined && { cv }), scoring, signal };
   const settings = await tryColumns(model, space, { X, y, call });
   if (settings === undefined) return (await search('grid', request, folds)).bestEstimator as object;

@@ -1,11 +1,19 @@
 // Permutation importance by any score, for any fitted model or pipeline: the shuffles of `explain`, scored like a fold.
+import { isFloat32Array } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { toRecord } from '../../../data/cells/records.ts';
 import { drawShuffles } from '../../../models/explain/sample.ts';
 import { signedScore } from '../../../models/metrics/compare.ts';
 import { markCaptured, captureRowOptions } from '../inputs/capture-input.ts';
-import { listColumnNames, readDenseRows, listRecords } from '../inputs/dense-rows.ts';
+import {
+  listColumnNames,
+  listRecords,
+  openDenseRows,
+  readDenseRows,
+} from '../inputs/dense-rows.ts';
+import { isFlatMatrix } from '../inputs/matrix.ts';
+import { findFitted } from '../fitted/fitted.ts';
 import { checkCount } from '../fitted/explain-request.ts';
 import type { Evaluated } from './folds.ts';
 import type { LabelList } from '../inputs/labels.ts';
@@ -33,7 +41,13 @@ import {
   type Data,
 } from '../inputs/selection.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { mapInSteps, type Steps } from '../../../base/steps.ts';
+import {
+  cellCost,
+  forEachInSteps,
+  forEachRange,
+  mapInSteps,
+  type Steps,
+} from '../../../base/steps.ts';
 import { isLibraryModel, findOffsetColumns } from '../fitted/library-model.ts';
 import {
   isOffset,
@@ -79,18 +93,44 @@ const keys: OptionKeys<PermutationImportanceOptions> = {
 
 type Feature = { readonly name: string; reorder(order: ArrayLike<number>): Steps<Data> };
 
-function* listFeatures(model: object, X: Data, excluded: readonly unknown[]): Steps<Feature[]> {
+/** The columns of a matrix. Only one is shuffled at a time, in a single copy, which is valid until the next `reorder`. */
+function* listMatrixFeatures(X: Data, isPrivate: boolean): Steps<Feature[]> {
+  const { rows, width, copyRow } = yield* openDenseRows('permutationImportance', X);
+  const data = new (isFlatMatrix(X) && isFloat32Array(X.data) ? Float32Array : Float64Array)(
+    rows * width,
+  );
+  yield* forEachInSteps(rows, cellCost * width, (row) => copyRow(row, data, row * width));
+  const [matrix, cells] = [{ data, shape: [rows, width] } as const, new Float64Array(rows)];
+  let shuffled = -1;
+  const writeColumn = (j: number, order?: ArrayLike<number>) =>
+    forEachRange(rows, cellCost, (first, last) => {
+      for (let i = first; i < last; i++) data[i * width + j] = cells[order ? order[i]! : i]!;
+    });
+  return upTo(width).map((j) => ({
+    name: `x${j}`,
+    *reorder(order) {
+      if (shuffled !== j) {
+        if (shuffled >= 0) yield* writeColumn(shuffled);
+        yield* forEachInSteps(rows, cellCost, (i) => (cells[i] = data[i * width + j]!));
+        shuffled = j;
+      }
+      yield* writeColumn(j, order);
+      // A user's code gets a list of rows, which it may keep.
+      return isPrivate ? matrix : yield* readDenseRows('permutationImportance', matrix);
+    },
+  }));
+}
+
+type FeatureChoice = { readonly excluded: readonly unknown[]; readonly isPrivate: boolean };
+
+/** `isPrivate`: only the library reads the shuffled rows. */
+function* listFeatures(
+  model: object,
+  X: Data,
+  { excluded, isPrivate }: FeatureChoice,
+): Steps<Feature[]> {
   const columns = yield* listColumnNames(X);
-  if (columns === undefined) {
-    const rows = yield* readDenseRows('permutationImportance', X);
-    return upTo(rows[0]!.length).map((j) => ({
-      name: `x${j}`,
-      reorder: (order) =>
-        mapInSteps(rows.length, measureRowCost(rows), (i) =>
-          rows[i]!.with(j, rows[order[i]!]![j]!),
-        ),
-    }));
-  }
+  if (columns === undefined) return yield* listMatrixFeatures(X, isPrivate);
   const { featureNamesIn: used } = model as { readonly featureNamesIn?: readonly string[] };
   const names = used?.every((name) => hasColumn(X, name))
     ? used
@@ -134,7 +174,11 @@ export async function permutationImportance<Fitted extends Evaluated>(
       ...(await runCooperatively(weighing, signal)),
     };
     const score = async (part: Data) => {
-      const metrics = await scorePart(model, { X: part, y: target, metadata }, { scoring, signal });
+      const metrics = await scorePart(
+        model,
+        { X: part, y: target, metadata },
+        { scoring, isAlone: true, signal },
+      );
       const fault = describeNaNScore(metrics, listScores(scoring)[0]);
       if (fault !== undefined) throw new SystemError('ERR_NOT_FINITE', fault);
       return metrics;
@@ -144,7 +188,9 @@ export async function permutationImportance<Fitted extends Evaluated>(
     const named = [given, findOffsetColumns(model)].flatMap((own) =>
       listMetadataColumns(rows, own),
     );
-    const features = await runCooperatively(listFeatures(model, rows, [target, ...named]), signal);
+    const isPrivate = findFitted(model) !== undefined && typeof scoring !== 'function';
+    const choice = { excluded: [target, ...named], isPrivate };
+    const features = await runCooperatively(listFeatures(model, rows, choice), signal);
     const importances = features.map((): number[] => []);
     for (const [column, feature] of features.entries()) {
       for (const order of drawShuffles(countRows(rows), { seed: randomState, column, repeats })) {

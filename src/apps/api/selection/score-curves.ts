@@ -9,7 +9,7 @@ import { readInSlices, withCapturedRows } from '../inputs/row-list.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import { toNamedTuple } from '../named-tuple.ts';
 import { rejectUnknownOptions, warnOnce } from '../options/resolve-options.ts';
-import { crossValidate, type CrossValScoreOptions } from './cross-validation.ts';
+import { scoreFolds, type CrossValScoreOptions } from './cross-validation.ts';
 import { createFolds, foldKeys, type AnyEstimator, type FittedBy } from './folds.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import {
@@ -79,11 +79,14 @@ function scorePoints(
     for (const point of await runCooperatively(plan(splits, classLabels), signal)) {
       const { changes } = point;
       const estimator = changes ? (model.clone(changes as never) as AnyEstimator) : model;
-      const folds = await crossValidate(estimator, rows, labels as never, {
-        ...others,
-        cv: toFoldSource(point.splits),
-        returnTrainScore: true,
-      }).catch((error: unknown) => skipPoint(point, error));
+      const folds = await scoreFolds(
+        { model: estimator, X: rows, y: labels },
+        {
+          ...others,
+          cv: toFoldSource(point.splits),
+          returnTrainScore: true,
+        },
+      ).catch((error: unknown) => skipPoint(point, error));
       scores.trainScores.push(folds.trainScore);
       scores.testScores.push(folds.testScore);
     }

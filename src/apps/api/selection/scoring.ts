@@ -1,6 +1,7 @@
 // Scores the test rows of a fold, and resolves the option `scoring` of cross-validations and searches.
 import { toMetricKey } from '../../../models/core/options/metrics.ts';
 import { configError } from '../../../base/errors.ts';
+import { omitUndefined } from '../../../base/optional-fields.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import type { Evaluated, FittedFold } from './folds.ts';
 import { encodeLabels, type AnyLabel, type ClassLabel } from '../inputs/labels.ts';
@@ -23,6 +24,7 @@ import {
   pickMetadata,
   type RowMetadata,
 } from '../inputs/row-metadata.ts';
+import { briefMetrics, briefScorers } from '../fitted/brief-score.ts';
 import { findDecision } from '../fitted/decision.ts';
 
 /** A custom score; higher is better. It gets the fitted model, and the test rows of a fold with their labels and weights. */
@@ -231,18 +233,33 @@ type ScoredPart = RowSubset & {
   readonly metadata: MetadataOptions & Pick<RowMetadata, 'sampleWeight'>;
 };
 
+/** `isAlone`: the caller reads only the first metric of `scoring`. */
+type ScoreRequest = AbortOptions & { readonly scoring?: Scoring; readonly isAlone?: boolean };
+
+/** The metrics of `score`, or those of a brief evaluation if they suffice. */
+async function callScore(
+  fitted: Evaluated,
+  { X, y, metadata }: ScoredPart,
+  { scoring, isAlone, signal }: ScoreRequest,
+): Promise<Metrics> {
+  const [labels, options] = [typeof y === 'string' ? undefined : y, { ...metadata, signal }];
+  const key = listScores(scoring)[0]?.key;
+  const isAdded = key === undefined || key === 'score' || findNamedScorer(key) !== undefined;
+  const scoreBriefly =
+    isAlone && (isAdded || briefMetrics.includes(key)) && briefScorers.get(fitted);
+  const brief = scoreBriefly && (await scoreBriefly({ X, y: labels }, omitUndefined(options)));
+  if (brief && (isAdded || key in brief.metrics)) return brief.metrics;
+  return callWithMetadata<Metrics>([fitted, 'score'], [X, labels], options);
+}
+
 /** The metrics of `score`, and those that `scoring` adds. A model knows the name of its label column. */
 export async function scorePart(
   fitted: Evaluated,
   { X, y, metadata }: ScoredPart,
-  {
-    scoring,
-    positive: common,
-    signal,
-  }: AbortOptions & { readonly scoring: Scoring; readonly positive?: unknown },
+  { positive: common, ...request }: ScoreRequest & { readonly positive?: unknown },
 ): Promise<Metrics> {
-  const data = [X, typeof y === 'string' ? undefined : y];
-  let metrics = await callWithMetadata<Metrics>([fitted, 'score'], data, { ...metadata, signal });
+  const { scoring, signal } = request;
+  let metrics = await callScore(fitted, { X, y, metadata }, request);
   for (const { key, metric } of listScores(scoring)) {
     const scorer = typeof metric !== 'function' && !(key in metrics) && findNamedScorer(key);
     if (!scorer && typeof metric !== 'function') continue;
@@ -280,19 +297,19 @@ export async function scoreFold(
   { fitted, fitTime, positive, ...parts }: FittedFold<Evaluated>,
   {
     scoring,
+    isAlone = false,
     returnTrainScore,
     signal,
-  }: AbortOptions & { readonly scoring?: Scoring; readonly returnTrainScore?: boolean },
+  }: ScoreRequest & { readonly returnTrainScore?: boolean },
 ): Promise<FoldResult> {
-  const startMs = performance.now();
-  const test = await scorePart(fitted, parts.test, { scoring, positive, signal });
+  const [startMs, request] = [performance.now(), { scoring, isAlone, positive, signal }];
+  const test = await scorePart(fitted, parts.test, request);
   const scoreTime = (performance.now() - startMs) / 1000;
+  const isPrivate =
+    briefScorers.has(fitted) &&
+    listScores(scoring).every(({ metric }) => typeof metric !== 'function');
   const train = returnTrainScore
-    ? await scorePart(fitted, await runCooperatively(parts.selectTrain(), signal), {
-        scoring,
-        positive,
-        signal,
-      })
+    ? await scorePart(fitted, await runCooperatively(parts.selectTrain(isPrivate), signal), request)
     : undefined;
   return { test, train, fitTime, scoreTime };
 }

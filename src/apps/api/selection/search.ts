@@ -123,6 +123,8 @@ type SearchCall = {
   readonly y: Target | undefined;
   /** The third argument of `fit`, for a class. */
   readonly metadata?: MetadataOptions | undefined;
+  /** True if nobody reads the candidates' other metrics. */
+  readonly isAlone?: boolean;
 };
 
 /** A stream or columns become a list of rows first. */
@@ -212,7 +214,7 @@ async function searchRows<Params, Fitted>(
       const estimator = model.clone({ ...settings, ...folds.settings, ...params });
       const fitted = await folds.fit(estimator, fold, parts).catch(reportDivergence);
       if (typeof fitted === 'string') return fitted;
-      const trial = await scoreFold(fitted, options);
+      const trial = await scoreFold(fitted, { ...options, isAlone: call.isAlone === true });
       trialsByCandidate.get(params)![fold] = trial;
       return describeNaNScore(trial.test, decisive) ?? trial.test;
     },

@@ -60,6 +60,7 @@ type EvaluatorOptions = {
   readonly whole?: Readonly<Record<'rows' | 'total', number>>;
   readonly maxBytes?: number | undefined;
   readonly unknownClasses?: readonly string[] | undefined;
+  readonly isBrief?: boolean | undefined;
 };
 
 /**
@@ -68,7 +69,7 @@ type EvaluatorOptions = {
  */
 export function createEvaluator(
   truth: TrueLabels,
-  { maxBytes, unknownClasses, weights: given, groups, whole }: EvaluatorOptions = {},
+  { maxBytes, unknownClasses, weights: given, groups, whole, isBrief }: EvaluatorOptions = {},
 ): Evaluator {
   const rows = whole?.rows ?? truth.length;
   const meanWeight = (whole ?? summarizeWeights(given, rows)).total / rows;
@@ -80,7 +81,7 @@ export function createEvaluator(
     add(predictions, first) {
       if (!isInt32Array(truth)) {
         if (predictions.kind !== 'numbers') return;
-        numbers ??= createNumberEvaluator(predictions, truth, weights, groups);
+        numbers ??= createNumberEvaluator({ ...predictions, isBrief }, truth, weights, groups);
         numbers.add(predictions, first);
       } else if (predictions.kind === 'classes' && rows > 0 && predictions.classes.length > 0) {
         classes ??= createClassEvaluator({ ...predictions, unknownClasses, weights }, truth, {
@@ -213,6 +214,8 @@ type EvaluationHooks = {
   readonly onCurves?: (result: ReportWithCurves) => void;
   /** The report is shown, so its margin must allow for groups and copies. */
   readonly isShown?: boolean;
+  /** Only on a single host. The report gets nothing that needs probabilities, or an order of the rows. */
+  readonly isBrief?: boolean;
   /** Memory limit in bytes for ranking the rows (AUC, average precision). */
   readonly maxBytes?: number;
 };
@@ -230,7 +233,7 @@ async function computeReport(
   session: Session,
   data: Samples | Corpus,
   predict: (session: Session, part: Samples | Corpus) => Promise<Predictions>,
-  { maxBytes, onCurves, isShown }: EvaluationHooks,
+  { maxBytes, onCurves, isShown, isBrief }: EvaluationHooks,
 ): Promise<Report | undefined> {
   const { host, world } = session;
   const truth = readTrueLabels(host.arena, data);
@@ -246,7 +249,7 @@ async function computeReport(
     const { evaluateShards } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');
     result = await evaluateShards(session, data, { truth, weights, groups, predict });
   } else {
-    const options = { maxBytes, weights, groups, unknownClasses: data.unknownClasses };
+    const options = { maxBytes, weights, groups, unknownClasses: data.unknownClasses, isBrief };
     const { add, end } = await runCooperatively(openEvaluator(truth, options), session.signal);
     const parts = data.kind === 'samples' ? iterateParts(host, data) : [[0, data] as const];
     for (const [first, part] of parts)
@@ -307,7 +310,7 @@ export async function evaluateModel<Data extends Dataset>(
   }
   const local = await fetchLocalModel(session, model, trained, data);
   const predict = (localSession: Session, part: Dataset) =>
-    predictRows(localSession, model, local, part as Data, { probabilities: true });
+    predictRows(localSession, model, local, part as Data, { probabilities: !hooks.isBrief });
   // Ratings have no report.
   const report = await computeReport(session, data as Samples | Corpus, predict, hooks);
   const needsModelMetrics = report === undefined || data.kind === 'corpus';
