@@ -55,7 +55,14 @@ export type { SearchRange } from '../../models/search/space.ts';
 export type { SearchResult } from './results.ts';
 export type { SearchSummary } from '../../models/search/tune.ts';
 export type { CandidateResult } from '../../models/search/tune.ts';
-export * from './selection/cross-validation.ts';
+export {
+  crossValidate,
+  crossValPredict,
+  crossValScore,
+  type CrossValidateOptions,
+  type CrossValPredictOptions,
+  type CrossValScoreOptions,
+} from './selection/cross-validation.ts';
 export type { Estimator, FoldOptions } from './selection/folds.ts';
 export type { DependenceOptions, MetadataOptions, WeightOptions } from './inputs/row-values.ts';
 export type { RowMetadata } from './inputs/row-metadata.ts';

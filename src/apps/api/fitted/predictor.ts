@@ -359,7 +359,7 @@ export class Predictor<P> {
     return this.evaluateInput({ X, y }, options);
   }
 
-  /** `evaluate`, also for the labels of several targets. `isBrief`: see brief-score.ts. */
+  /** `evaluate`, also for the labels of several targets. `isBrief`: only the metrics that need no order of the rows. */
   evaluateInput(input: InputData, options: MetadataOptions, isBrief = false): Promise<Evaluation> {
     // NDCG is a mean over queries, which have no weights.
     const role = this.#group === undefined ? 'sampleWeight' : 'groups';
