@@ -80,8 +80,7 @@ async function prepareColumns(session: Session, { data, from, options }: Request
   const factor = standardize ? 1 : chooseRangeFactor(extent, MAX_CUBED_SIZE);
   const scales = factor === 1 ? stored : stored.map((scale) => factor * scale);
   const columnVariances = deviations.map((x, j) => (x * scales[j]!) ** 2);
-  // Rounding removes the bits that depend on the number of hosts.
-  const total = Math.fround(columnVariances.reduce((sum, x) => sum + x, 0));
+  const total = columnVariances.reduce((sum, x) => sum + x, 0);
   const magnitudes = allocateDoubles(
     arena,
     means.map((mean, j) => scales[j]! * Math.sqrt(mean ** 2 + deviations[j]! ** 2)),
@@ -160,7 +159,9 @@ export async function trainComponents(
   });
   const { done: runResult, gap, count, variances } = found;
   const explained = biasFactor * variances.reduce((sum, x) => sum + x, 0);
-  const shares = variances.map((variance) => (total > 0 ? (biasFactor * variance) / total : 0));
+  // Rounding removes the bits that depend on the number of hosts.
+  const whole = Math.fround(total);
+  const shares = variances.map((variance) => (whole > 0 ? (biasFactor * variance) / whole : 0));
   const { vectors } = runResult.buffers;
   const corrected = variances.map((variance) => unit * correction * variance);
   const squares = variances.map((variance) => biasFactor * variance);
