@@ -3,7 +3,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import * as P from '../../../src/index.ts';
-import { readLiveBytes } from '../../helpers/garbage.ts';
+import { readLiveBytes, stopCompilers } from '../../helpers/garbage.ts';
+
+stopCompilers();
 
 const rows = 2000;
 const X = upTo(rows).map((i) => [i / rows]);
