@@ -7,7 +7,7 @@ import { predictRows } from '../core/evaluate/evaluate.ts';
 import type { Model, Session, TrainedModel, SampleFacts } from '../core/model.ts';
 import type { CurvePoint, ScoreUnit } from './explanation.ts';
 import { formatValue, wordTexts, type Field } from './fields.ts';
-import { readDenseColumn, allocateDenseRows, writeDenseColumn, sampleDenseRows } from './sample.ts';
+import { readDenseColumn, allocateDenseRows, writeDenseColumn, sampleByScore } from './sample.ts';
 import { fromDisplayValue } from './units.ts';
 
 export type ExplainTarget = {
@@ -124,7 +124,9 @@ export async function createPartialDependence(
   const { session } = context;
   const { host } = session;
   const { arena } = host;
-  const rows = sampleDenseRows(session, sample, curveRows);
+  const all = await predictScores(context, sample);
+  // Curves are read against the mean: an error in their level would look like an effect of every value.
+  const rows = sampleByScore(session, sample, all.values, curveRows);
   const cells = rows.blocks[0]!.x;
   const rowsBytes = rows.rows * rows.stride * 4;
   /** Maximum number of curve points in one batch of predictions. */
@@ -146,7 +148,6 @@ export async function createPartialDependence(
       );
     });
   };
-  const all = await predictScores(context, sample);
   return {
     /** The mean score of the rows. */
     mean: fromDisplayValue(unit, computeMean(all.values)),

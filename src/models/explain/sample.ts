@@ -101,11 +101,25 @@ function chooseRows(arena: Arena, data: Samples, maxRows: number): ArrayLike<num
 }
 
 /** Copies a sample of at most `maxRows` rows, which has no weights. */
-export function sampleDenseRows({ host }: Session, data: Samples, maxRows: number): Samples {
+export const sampleDenseRows = (session: Session, data: Samples, maxRows: number): Samples =>
+  copyDenseRows(session, data, chooseRows(session.host.arena, data, maxRows));
+
+/** Like `sampleDenseRows`, but stratified by `scores`, so that the sample has the mean score of all rows. */
+export function sampleByScore(
+  session: Session,
+  data: Samples,
+  scores: Float64Array,
+  maxRows: number,
+): Samples {
+  const order = upTo(data.rows).sort((a, b) => scores[a]! - scores[b]!);
+  const chosen = spreadRows(data.rows, Math.min(data.rows, maxRows)).map((rank) => order[rank]!);
+  return copyDenseRows(session, data, Int32Array.from(chosen).sort());
+}
+
+function copyDenseRows({ host }: Session, data: Samples, chosen: ArrayLike<number>): Samples {
   const { arena } = host;
   const { weights: _, ...unweighted } = data;
   const { rows: all, groups } = data;
-  const chosen = chooseRows(arena, data, maxRows);
   const rows = chosen.length;
   const sample = allocateDenseRows(host, unweighted, rows, (row) => chosen[row]!);
   const { x, target } = sample.blocks[0]!;
@@ -124,7 +138,8 @@ export function sampleDenseRows({ host }: Session, data: Samples, maxRows: numbe
     target,
     sampledLabels ? allocateExactLabels(arena, sampledLabels) : undefined,
   );
-  return { ...sample, blocks, ...(groups && { groups: groups.slice(0, rows) }) };
+  const sampledGroups = groups && Int32Array.from(chosen, (row) => groups[row]!);
+  return { ...sample, blocks, ...(sampledGroups && { groups: sampledGroups }) };
 }
 
 /** A dense row, without a copy. */

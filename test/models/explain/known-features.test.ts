@@ -78,4 +78,20 @@ test('explain: finds a feature that alternates from row to row in a large file',
   assert.ok(findColumn(await model.explain(rows), 'a').share! > 0.9);
 });
 
+test('partial dependence: the curve of a weak feature lies at the base value', async () => {
+  const rows = upTo(2000).map(() => {
+    const [size, idle] = [normal(), normal()];
+    return { size, idle, price: 600 * size + idle / 10 };
+  });
+  const model = await new P.LinearRegression({ threads: 1 }).fit(rows, 'price');
+  for (const first of [0, 400, 800]) {
+    const found = await model.explain(rows.slice(first));
+    const { partialDependence } = findColumn(found, 'idle');
+    assert.ok(partialDependence.length > 0);
+    // The mean of 300 random rows would be off by about 35.
+    for (const { score } of partialDependence)
+      assert.ok(Math.abs(score - found.baseValue!) < 5, `${score} is not ${found.baseValue}`);
+  }
+});
+
 test.run();
