@@ -6,6 +6,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { packageFolder, withFolder } from '../helpers/command.ts';
 
+const pages = ['docs/benchmarks.md', 'docs/further-benchmarks.md'];
+
 const read = (folder: string, path: string) => readFileSync(join(folder, path), 'utf8');
 
 function write(folder: string, path: string, text: string): void {
@@ -192,39 +194,44 @@ test('benchmarks page: short and long jobs are apart, and a peer that misses our
     assert.match(page, "no peer reached Perpetuum's loss: 1 of 4 jobs.");
   }));
 
-test('benchmarks page: the medians by shape come from their own report, without its baseline', () =>
+test('benchmarks page: the summaries take their medians from the run, and name only clear cases', () =>
   withFolder((folder) => {
-    const head =
-      '- machine: Z80\n- Node 26\n- commit: abc1234\n\n## By shape, beside commit def5678';
-    const row = '| tall | 20 | 0.5 (0.4 to 0.6) | 1.0 (0.9 to 1.1) | 0.5 (0.3 to 0.7) |';
-    generatePages(folder, {}, { sweep: `${head}\n\n| shape |\n| --- |\n${row}\n` });
+    const jobs = (model, data, seconds, ratios) =>
+      ratios.map((ours) => ({
+        job: { model, data },
+        ours: {},
+        peer: { seconds },
+        ratios: { ours },
+      }));
+    generatePages(folder, {
+      // Six wins of six are significant, and five of five are not.
+      'sweep-first': [
+        ...jobs('mlr', 'tall', 1, [0.5, 0.5, 0.5, 0.6, 0.6, 0.9]),
+        ...jobs('pca', 'wide', 1, [2, 2, 3]),
+        ...jobs('nmf', 'wide', 1, [2, 3, 3]),
+      ],
+      'sweep-long': jobs('svm', 'sparse', 9, [0.1, 0.2, 0.2, 0.2, 0.3]),
+      ...{ 'sweep-second': [], 'sweep-third': [], 'sweep-small': [] },
+    });
+    const readme = read(folder, 'README.md');
+    assert.match(readme, /takes 0\.60 times as long as .*median of 17 /);
+    assert.match(readme, 'over 3 s, the ratio is 0.20; on shorter jobs it is 1.45.');
     const page = read(folder, 'docs/benchmarks.md');
-    assert.match(page, '| time ratio |\n| --- | --- | --- |\n| tall | 20 | 0.5 (0.4 to 0.6) |\n');
-    assert.not.match(page, 'def5678');
-    assert.match(page, 'sweep.md): commit abc1234');
+    assert.match(page, 'It is clearly faster for softmax regression, and on tall tables.');
+    assert.match(page, 'It is clearly slower on wide tables.');
+    assert.match(page, '| wide | 6 | 2.50 (2.00 to 3.00) | 3.00 | 0 |');
   }));
 
-test('benchmarks page: the summaries take their median from the pooled seeds, and name only clear cases', () =>
-  withFolder((folder) => {
-    const table = (field: string, ...rows: string[]) =>
-      `## By ${field}\n\n| ${field} |\n| --- |\n${rows.map((row) => `| ${row} |\n`).join('')}\n`;
-    const sweep =
-      '- machine: Z80\n- Node 26\n- commit: abc1234\n\n' +
-      table('shape', 'wide | 9 | 2.0 (1.1 to failed)', 'all | 77 | 1.23 (0.9 to 1.4)') +
-      table('model', 'mlr | 9 | 0.5 (0.4 to 0.9)', 'pca | 9 | 0.5 (0.4 to 1.1)', 'nmf | 2 | 3.00');
-    generatePages(folder, {}, { sweep });
-    assert.match(read(folder, 'README.md'), /takes 1\.23 times as long as .*median of 77 /);
-    const page = read(folder, 'docs/benchmarks.md');
-    assert.match(page, 'It is clearly faster for softmax regression.');
-    assert.match(page, 'It is clearly slower on wide tables.');
-  }));
+test('benchmarks page: it names one commit', () => {
+  assert.is(read(packageFolder, 'docs/benchmarks.md').match(/commit [\da-f]{7}/g)?.length, 1);
+});
 
 test('benchmarks page: weak scaling comes from its own report, and names its commit', () =>
   withFolder((folder) => {
     const head = '- machine: Z80\n- Node 26\n- commit: abc1234\n\n## Times\n\n| job |\n| --- |';
     const row = '| fm | 1,000 | 16 | 8 | 0.75 | 512 | 60 | 7 | 0.4 |';
     generatePages(folder, {}, { 'weak-scaling': `${head}\n${row}\n` });
-    const page = read(folder, 'docs/benchmarks.md');
+    const page = read(folder, 'docs/further-benchmarks.md');
     assert.match(page, '| `fm` | 1,000 | 16 | 8 | 0.75 | 512 | 60 |\n');
     assert.match(page, 'weak-scaling.md): commit abc1234');
   }));
@@ -233,22 +240,21 @@ test('benchmarks page: it, its charts and the README agree with the committed re
   withFolder((folder) => {
     generatePages(folder);
     const charts = readdirSync(join(folder, 'docs/images')).map((file) => `docs/images/${file}`);
-    const stale = ['README.md', 'docs/benchmarks.md', ...charts].filter(
+    const stale = ['README.md', ...pages, ...charts].filter(
       (path) => read(folder, path) !== read(packageFolder, path),
     );
     assert.equal(stale, [], 'run node build/docs/pictures.mjs benchmarks');
   }));
 
 test('benchmarks page: no figure is outside the generated blocks', () => {
-  const prose = read(packageFolder, 'docs/benchmarks.md').replaceAll(
-    /<!-- measured [^]*?<!-- end -->/g,
-    '',
-  );
-  assert.equal(prose.match(/.*\b\d.*/g), null);
+  for (const path of pages) {
+    const prose = read(packageFolder, path).replaceAll(/<!-- measured [^]*?<!-- end -->/g, '');
+    assert.equal(prose.match(/.*\b\d.*/g), null);
+  }
 });
 
 test('benchmarks page: every block has results of full size', () => {
-  for (const path of ['README.md', 'docs/benchmarks.md']) {
+  for (const path of ['README.md', ...pages]) {
     const page = read(packageFolder, path);
     assert.ok(page.includes('<!-- measured '), path);
     assert.equal(page.match(/Not measured\.|--smoke|NaN|undefined/g), null, path);

@@ -7,7 +7,6 @@ import { writeIfChanged } from '../../incremental.mjs';
 import { root } from '../../setup.mjs';
 import { describeAccuracy, describeFailedChecks } from './accuracy.mjs';
 import { formatOrigin } from './format.mjs';
-import { readPooledMedians } from './pooled.mjs';
 import { drawScalingChart } from './scaling-chart.mjs';
 import {
   describeManyCores,
@@ -35,7 +34,7 @@ function describeRun({ run }) {
   if (run === null) return [];
   const peers = Object.entries(run.peers).map((peer) => peer.join(' '));
   return [
-    `The main run was measured by \`npm run bench${run.smoke ? ' -- --smoke' : ''}\` with seed ${run.seed}, on ${run.date}: ${formatOrigin(run)}.\nPeers: ${peers.join(', ')}.`,
+    `All figures were measured by \`npm run bench${run.smoke ? ' -- --smoke' : ''}\` with seed ${run.seed}, on ${run.date}: ${formatOrigin(run)}.\nPeers: ${peers.join(', ')}.`,
     run.incomplete.length > 0 &&
       `Incomplete steps: ${run.incomplete.join(', ')}. The tables count their finished jobs.`,
   ];
@@ -50,7 +49,9 @@ const blocks = {
   shapes: [describeShapes],
   products: [describeProducts],
   accuracy: [describeAccuracy],
-  scaling: [describeScaling, describeManyCores, describeWeakScaling],
+  scaling: [describeScaling],
+  'many-cores': [describeManyCores],
+  'weak-scaling': [describeWeakScaling],
   'parameter-server': [describeParameterServer],
   vectors: [describeVectorIndex, describeVectors, describeMaps],
   'model-size': [describeModelSize],
@@ -71,11 +72,11 @@ const fillBlocks = (page, results) =>
 export function writePages(folder) {
   const results = openResults(folder);
   const files = [
-    ...['README.md', 'docs/benchmarks.md'].map((path) => [
+    ...['README.md', 'docs/benchmarks.md', 'docs/further-benchmarks.md'].map((path) => [
       path,
       fillBlocks(readFileSync(join(root, path), 'utf8'), results),
     ]),
-    ...drawSpeedChart(readFullSizeJobs(results), readPooledMedians(results, 'model')),
+    ...drawSpeedChart(readFullSizeJobs(results)),
     ...drawScalingChart([...readTurns(results)]),
   ];
   mkdirSync(join(folder, 'docs/images'), { recursive: true });

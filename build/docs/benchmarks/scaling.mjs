@@ -105,10 +105,8 @@ export function describeTwoHosts(results) {
   if (jobs.size === 0) return [];
   const [[model, turns]] = jobs;
   const speedups = listSpeedups(turns, '2 hosts');
-  const runs = speedups.length > 1 ? `median of ${speedups.length} runs` : 'one run';
   return [
-    `On ${turns[0].data}, ${getModelName(model)} takes ${formatSeconds(turns, baseline)} s in one process, and is ${median(speedups).toFixed(1)} times as fast in two\n` +
-      `(${runs}, on one machine: ${results.run.machine.split(',')[0]}, with a core for each process).\n` +
+    `On ${turns[0].data}, ${getModelName(model)} takes ${formatSeconds(turns, baseline)} s in one process, and is ${median(speedups).toFixed(1)} times as fast in two on the same machine.\n` +
       `The speedups of all [${jobs.size} measured jobs](docs/benchmarks.md#threads-and-hosts) range from ${formatSpeedupRange(jobs, '2 hosts')}.`,
   ];
 }
@@ -132,10 +130,6 @@ export function describeManyCores(results) {
     .filter((row) => row[3] !== 'baseline')
     .map((row) => row.with(0, code(row[0])));
   return [
-    '### Predictions for more cores',
-    'What would 16 or 64 cores give? Each job runs on one core while its threads are traced, and a replay gives every thread a core of its own.\n' +
-      'So these speedups are **predictions**, beside the measured one for two cores. They ignore memory bandwidth and contended cache lines,\n' +
-      'but all threads share the caches of one core. Each is a single run; [the method](../bench/cores/README.md) has its errors.',
     formatTable(
       [
         ...header,
@@ -147,9 +141,6 @@ export function describeManyCores(results) {
       rows,
     ),
     summarizeGains(rows),
-    '`train` is a whole command, from a file to a saved model, and `library` one call on data in memory.\n' +
-      'The peer is LightGBM or scikit-learn, which read with polars. *Work* is the processor time of all threads.\n' +
-      'A seed draws the jobs and their sizes, and `-` was not run. The full results begin with the conditions of the run.',
     cite('cores', report),
   ];
 }
@@ -169,19 +160,5 @@ export function describeWeakScaling(results) {
   const rows = report.tables[0].rows.map((row) =>
     row.with(0, code(row[0])).slice(0, header.length),
   );
-  return [
-    '### Weak scaling',
-    'Can more hosts train on more data in the same time? Here every host has the same number of rows.\n' +
-      '*Efficiency* is the CPU time of the whole command on one host, divided by that of the busiest of several hosts: **higher is better**,\n' +
-      'and 1 is ideal. It ignores waiting, so it is an upper bound. A *clock* is one iteration of a worker, and *rank 0* is the first host.',
-    formatTable(header, rows),
-    [
-      '- Each row is a single run.',
-      '- The hosts share the cores, so their timers are slowed in proportion.',
-      '- They also share the memory, so the 16 hosts of `fm` keep their rows on disk.',
-      '- On one host, `logistic` gets `--partitions 2`, so that it uses the same solver as on several.',
-      '- Data sets of more than 32 million rows are copies of one file.',
-    ].join('\n'),
-    cite('weak-scaling', report),
-  ];
+  return [formatTable(header, rows), cite('weak-scaling', report)];
 }

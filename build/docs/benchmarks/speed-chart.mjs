@@ -2,15 +2,19 @@
 import { dots, legend, lines, renderPicture, round, text, width } from '../svg.mjs';
 import { formatList } from './format.mjs';
 import { getModelName } from './names.mjs';
-import { rankModels } from './speed.mjs';
+import { isCore, rankModels } from './speed.mjs';
 
 const [rowHeight, top, panelWidth] = [19, 92, width / 2 + 6];
 /** Positions within a panel. Failed jobs have no ratio, so they have a column beside the axis. */
 const [left, right, failedAt] = [132, 322, 354];
 const ticks = [1 / 16, 1 / 4, 1, 4, 16];
 const panels = [
-  { title: 'Core models', peers: ['scikit-learn', 'LightGBM', 'XGBoost'], isCore: true },
-  { title: 'Other models', peers: ['scikit-learn', 'LIBMF', 'MALLET', 'PyTorch'], isCore: false },
+  { title: 'Core models', peers: ['scikit-learn', 'LightGBM', 'XGBoost'], hasCoreModels: true },
+  {
+    title: 'Other models',
+    peers: ['scikit-learn', 'LIBMF', 'MALLET', 'PyTorch'],
+    hasCoreModels: false,
+  },
 ];
 
 /** Ratios beyond the axis are drawn at its ends. */
@@ -31,10 +35,9 @@ const createMarks = ({ ink, hues }) => ({
       { fill: hues[4], size: 2 },
     ),
   median: (x, y) => lines([[x, y - 7, x, y + 7]], { fill: ink, size: 2 }),
-  pooled: (x, y) => `<path d="M${round(x)} ${round(y - 5)}l5 5l-5 5l-5-5z" fill="${hues[1]}"/>`,
 });
 
-function drawPanel({ title, peers, rows }, { bottom, pooled }, theme) {
+function drawPanel({ title, peers, rows }, bottom, theme) {
   const { ink, soft, line } = theme;
   const marks = createMarks(theme);
   const label = (x, y, words, anchor = 'middle') =>
@@ -60,21 +63,19 @@ function drawPanel({ title, peers, rows }, { bottom, pooled }, theme) {
         text(0, y + 4, getModelName(model), { fill: ink, size: 12 }),
         jobs.map((job, i) => drawJob(job, y + 2 * (((2 * i) % 5) - 2))),
         marks.median(locate(ratio), y),
-        pooled.has(model) ? marks.pooled(locate(pooled.get(model).ratio), y) : [],
       ];
     }),
   ];
 }
 
-/** `pooled`: the medians of several seeds, by model. */
-export function drawSpeedChart(jobs, pooled) {
+export function drawSpeedChart(jobs) {
   const filled = panels.map((panel) => ({
     ...panel,
     peers: formatList([
       ...panel.peers,
       ...(jobs.some(({ peer }) => peer.name === 'faiss') ? ['faiss'] : []),
     ]),
-    rows: rankModels(jobs.filter(({ list }) => (list === 'first') === panel.isCore)),
+    rows: rankModels(jobs.filter(({ list }) => isCore(list) === panel.hasCoreModels)),
   }));
   const bottom = top + rowHeight * Math.max(...filled.map(({ rows }) => rows.length));
   return renderPicture('benchmarks', bottom + 38, (theme) => {
@@ -84,16 +85,15 @@ export function drawSpeedChart(jobs, pooled) {
       [marks.bound, 'upper bound: the peer ran out of time'],
       [marks.failed, 'Perpetuum failed'],
       [marks.median, 'median'],
-      pooled.has('all') && [marks.pooled, `median of ${pooled.get('all').jobs} further jobs`],
     ];
     const title =
       "Perpetuum's CPU time divided by that of the fastest other library, on one thread";
     return [
       text(0, 16, title, { fill: theme.ink, size: 14 }),
-      legend(0, 38, keys.filter(Boolean), { fill: theme.soft, size: 11 }),
+      legend(0, 38, keys, { fill: theme.soft, size: 11 }),
       filled.map((panel, i) => [
         `<g transform="translate(${i * panelWidth})">`,
-        drawPanel(panel, { bottom, pooled }, theme),
+        drawPanel(panel, bottom, theme),
         '</g>',
       ]),
     ];

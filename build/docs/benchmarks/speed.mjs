@@ -1,7 +1,6 @@
 // The sections on speed beside the peers, from the sweep and `blas`.
 import { median } from '../svg.mjs';
 import {
-  cite,
   formatDigits,
   formatList,
   formatMedian,
@@ -12,12 +11,11 @@ import {
   groupByModel,
 } from './format.mjs';
 import { getModelName, listNames } from './names.mjs';
-import { readPooledMedians } from './pooled.mjs';
 
 const slowestShown = 8;
 
 /** A job is long if its best peer needs more seconds. */
-const longSeconds = 3;
+export const longSeconds = 3;
 
 /** True if the peers ended above our loss. Those that only ran out of time have no loss. */
 const hasMissed = ({ peer }) => peer.missed === true && 'loss' in peer;
@@ -36,7 +34,10 @@ export const readList = (results, list, side = 'ours') =>
     }));
 
 export const readFullSizeJobs = (results) =>
-  ['first', 'second', 'third'].flatMap((list) => readList(results, list));
+  ['first', 'second', 'third', 'long'].flatMap((list) => readList(results, list));
+
+export const isCore = (list) => list === 'first' || list === 'long';
+export const isLong = ({ peer }) => peer.seconds > longSeconds;
 
 const listRatios = (jobs) => jobs.map(({ ratio }) => ratio);
 const summaryHeader = ['jobs', 'time ratio', '90th percentile', 'jobs that are faster'];
@@ -61,12 +62,11 @@ const formatData = ({ data, rows, columns }) =>
   (['sparse', 'one-hot', 'ratings', 'corpus'].includes(data) ? `, ${data}` : '');
 
 function describeLengths(results) {
-  const all = [...readFullSizeJobs(results), ...readList(results, 'long')];
-  const rows = [false, true].flatMap((isLong) => {
-    const jobs = all.filter(({ peer }) => peer.seconds > longSeconds === isLong);
-    const name = isLong ? `long: over ${longSeconds} s` : `short: up to ${longSeconds} s`;
-    return jobs.length > 0 ? [[name, ...summarize(jobs)]] : [];
-  });
+  const all = readFullSizeJobs(results);
+  const rows = [
+    [`short: up to ${longSeconds} s`, all.filter((job) => !isLong(job))],
+    [`long: over ${longSeconds} s`, all.filter(isLong)],
+  ].flatMap(([name, jobs]) => (jobs.length > 0 ? [[name, ...summarize(jobs)]] : []));
   return formatTable(["the peer's time, without small tables", ...summaryHeader], rows);
 }
 
@@ -101,39 +101,25 @@ export function describeSpeed(results) {
 }
 
 export function describeModels(results) {
-  const pooled = readPooledMedians(results, 'model');
   const all = readFullSizeJobs(results);
   const rows = [true, false]
-    .flatMap((isCore) => rankModels(all.filter(({ list }) => (list === 'first') === isCore)))
-    .map(({ model, jobs }) => [
-      getModelName(model),
-      jobs.length,
-      formatRatios(listRatios(jobs)),
-      pooled.get(model)?.jobs ?? '–',
-      pooled.get(model)?.text ?? '–',
-    ]);
-  return [
-    formatTable(
-      [
-        'model',
-        'jobs, main run',
-        'time ratio (range)',
-        'jobs, pooled run',
-        'time ratio (interval)',
-      ],
-      rows,
-    ),
-  ];
+    .flatMap((wanted) => rankModels(all.filter(({ list }) => isCore(list) === wanted)))
+    .map(({ model, jobs }) => [getModelName(model), ...summarize(jobs)]);
+  return [formatTable(['model', ...summaryHeader], rows)];
 }
 
-/** Several seeds, pooled. They have their own commit. */
+/** The second list is left out: its models have data of their own. */
+export const groupByShape = (jobs) =>
+  Map.groupBy(
+    jobs.filter(({ list }) => list !== 'second'),
+    ({ job }) => job.data,
+  );
+
 export function describeShapes(results) {
-  if (!results.hasReport('sweep')) return [];
-  const report = results.readReport('sweep');
-  const { rows } = report.tables.find(({ title }) => title.startsWith('By shape'));
-  // Further columns compare with another commit.
-  const own = rows.map((row) => row.slice(0, 3));
-  return [formatTable(['shape', 'jobs', 'time ratio'], own), cite('sweep', report)];
+  const rows = [...groupByShape(readFullSizeJobs(results))]
+    .sort(([, a], [, b]) => median(listRatios(a)) - median(listRatios(b)))
+    .map(([shape, jobs]) => [shape, ...summarize(jobs)]);
+  return [formatTable(['shape', ...summaryHeader], rows)];
 }
 
 export function describeProducts(results) {
@@ -183,12 +169,8 @@ const formatSeconds = ({ seconds, capped }) => (capped ? 'over ' : '') + formatD
 
 export function describeSpeedLosses(results) {
   const [jobs, small] = [readFullSizeJobs(results), readList(results, 'small')];
-  const pooled = [...readPooledMedians(results, 'model')]
-    .filter(([model]) => model !== 'all')
-    .map(([model, { ratio }]) => ({ model, ratio }));
   const slowerModels = [
-    describeSlowerModels('In the pooled run', pooled),
-    describeSlowerModels('In the main run', rankModels(jobs)),
+    describeSlowerModels('At full size', rankModels(jobs)),
     describeSlowerModels('On small tables', rankModels(small)),
   ].filter(Boolean);
   const slowest = jobs
@@ -207,7 +189,7 @@ export function describeSpeedLosses(results) {
       '**Slower models.** These are slower than the peer in the median. Each list begins with the worst.',
     slowerModels.join('\n'),
     slowest.length > 0 &&
-      "**Slowest jobs.** These jobs of the main run have the highest time ratios. The peer's estimator, solver or library is in parentheses.",
+      "**Slowest jobs.** These jobs have the highest time ratios. The peer's estimator, solver or library is in parentheses.",
     formatTable(['model', 'rows × columns', 'Perpetuum, s', 'peer, s', 'time ratio'], slowest),
     ...describeWorseLosses([...jobs, ...small]),
   ];

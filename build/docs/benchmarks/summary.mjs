@@ -1,65 +1,77 @@
 // The results in plain words: the opening of the benchmarks page, and the README's sentence on speed.
 import { median } from '../svg.mjs';
 import { readLossRatios } from './accuracy.mjs';
-import { formatList, formatRatio } from './format.mjs';
+import { formatList, formatRatio, groupByModel } from './format.mjs';
 import { getModelName, getShapeName } from './names.mjs';
-import { readPooledMedians } from './pooled.mjs';
 import { formatSpeedupRange, readTurns } from './scaling.mjs';
-import { readList } from './speed.mjs';
+import { groupByShape, isLong, longSeconds, readFullSizeJobs, readList } from './speed.mjs';
 
-/** faiss is named if it was the fastest peer of a pooled job. */
-function describePeers(results) {
-  const { rows } = results.readReport('sweep').tables[0];
-  const faiss = rows.some(([, , peer]) => peer.endsWith('faiss')) ? ['faiss'] : [];
-  return `the fastest of ${formatList(['scikit-learn', 'LightGBM', 'XGBoost', ...faiss])}`;
-}
+const formatMedianRatio = (jobs) => formatRatio(median(jobs.map(({ ratio }) => ratio)));
 
-function formatSmallRatio(results) {
-  const ratios = readList(results, 'small').map(({ ratio }) => ratio);
-  return ratios.length > 0 && `${median(ratios).toFixed(1)} times as long`;
-}
-
-/** For the README. The pooled seeds have the most jobs, and so the most reliable median. */
-export function describeSpeedSummary(results) {
-  const all = readPooledMedians(results, 'shape').get('all');
-  const small = formatSmallRatio(results);
+/** Sentences on all jobs, and on the long and the short ones. Empty without jobs. */
+function describeMedians(jobs) {
+  if (jobs.length === 0) return [];
+  const { long, short } = Object.groupBy(jobs, (job) => (isLong(job) ? 'long' : 'short'));
   return [
-    all &&
-      `On one thread, Perpetuum takes ${formatRatio(all.ratio)} times as long as ${describePeers(results)} (median of ${all.jobs} random jobs on synthetic data)` +
-        (small
-          ? `,\nbut it is slower on small tables, where a fit lasts milliseconds and takes ${small}.`
-          : '.'),
+    `On one thread, Perpetuum takes ${formatMedianRatio(jobs)} times as long as the fastest native library, such as scikit-learn, LightGBM or XGBoost (median of ${jobs.length} random jobs on synthetic data).`,
+    long &&
+      short &&
+      `Where that library needs over ${longSeconds} s, the ratio is ${formatMedianRatio(long)}; on shorter jobs it is ${formatMedianRatio(short)}.`,
   ];
 }
 
-/** Names the models and shapes whose confidence interval lies wholly on one side of 1. */
-function describeClearCases(results, word, isClear) {
-  const list = (field, getName) =>
+function describeSmallTables(results) {
+  const jobs = readList(results, 'small');
+  return (
+    jobs.length > 0 &&
+    `On small tables, where a fit lasts milliseconds, it takes ${formatMedianRatio(jobs)} times as long.`
+  );
+}
+
+/** For the README. */
+export function describeSpeedSummary(results) {
+  const sentences = [...describeMedians(readFullSizeJobs(results)), describeSmallTables(results)];
+  return [sentences.filter(Boolean).join('\n')];
+}
+
+/** The two-sided sign test at 5%: whether `wins` of `count` fair coins are too many for chance. */
+function isSignificant(wins, count) {
+  let [tail, probability] = [0, 0.5 ** count];
+  for (let losses = 0; losses <= count - wins; losses++) {
+    tail += probability;
+    probability *= (count - losses) / (losses + 1);
+  }
+  return 2 * tail < 0.05;
+}
+
+/** Names the models and shapes with significantly many jobs for which `isWin` holds. */
+function describeClearCases(jobs, word, isWin) {
+  const list = (groups, getName) =>
     formatList(
-      [...readPooledMedians(results, field)].flatMap(([name, interval]) =>
-        name !== 'all' && isClear(interval) ? [getName(name)] : [],
+      [...groups].flatMap(([name, own]) =>
+        isSignificant(own.filter(isWin).length, own.length) ? [getName(name)] : [],
       ),
     );
-  const [models, shapes] = [list('model', getModelName), list('shape', getShapeName)];
+  const models = list(groupByModel(jobs), getModelName);
+  const shapes = list(groupByShape(jobs), getShapeName);
   const cases = [models && `for ${models}`, shapes && `on ${shapes}`].filter(Boolean);
   return cases.length > 0 && `It is clearly ${word} ${cases.join(', and ')}.`;
 }
 
 export function describeSummary(results) {
-  const all = readPooledMedians(results, 'shape').get('all');
-  const small = formatSmallRatio(results);
+  const jobs = readFullSizeJobs(results);
+  const [overall, byLength] = describeMedians(jobs);
   const losses = readLossRatios(results).map(({ ratio }) => ratio);
   const [threads, hosts] = ['2 threads', '2 hosts'].map((setup) =>
     formatSpeedupRange(readTurns(results), setup),
   );
   const items = [
-    all && [
-      `**[Speed](#speed).** On one thread, Perpetuum takes ${formatRatio(all.ratio)} times as long as ${describePeers(results)}, in the median of ${all.jobs} random jobs.`,
-      describeClearCases(results, 'faster', ({ high }) => high < 1),
-      describeClearCases(results, 'slower', ({ low }) => low > 1),
-    ],
-    small && [
-      `**[Small tables](#by-group-of-models)** are slower. A fit takes only milliseconds, but ${small} as in those libraries.`,
+    overall && [
+      `**[Speed](#speed).** ${overall}`,
+      byLength,
+      describeClearCases(jobs, 'faster', ({ ratio }) => ratio < 1),
+      describeClearCases(jobs, 'slower', ({ ratio, isBound }) => ratio > 1 && !isBound),
+      describeSmallTables(results),
     ],
     losses.length > 0 && [
       `**[Accuracy](#accuracy).** The test loss is ${formatRatio(median(losses))} times that of scikit-learn or LightGBM, in the median of ${losses.length} random jobs.`,
