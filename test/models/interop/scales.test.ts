@@ -1,4 +1,4 @@
-// An ONNX export predicts what its model does, also if the squares of the values leave float32.
+// An ONNX export predicts what its model does, also where float32 lacks the range or the digits for its arithmetic.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -44,5 +44,18 @@ for (const [name, fit] of Object.entries(fitters)) {
     }
   });
 }
+
+test('linear: the export keeps the digits of a score whose terms cancel', async () => {
+  // Integers, which float32 holds exactly, and not far enough from zero for an offset.
+  const X = upTo(300).map(() => upTo(30).map(() => 60_000 + prng.below(20)));
+  const y = X.map((row) => row.reduce((sum, x) => sum + (x - 60_010) / 7, 0));
+  const [model, path] = [await new P.Ridge({ threads: 1 }).fit(X, y), join(folder, 'cancelling')];
+  await model.save(path);
+  await P.convert(path, `${path}.onnx`);
+  const cells = [new Float32Array(X.flat()), X.length, 30] as const;
+  const { prediction } = await runOnnx(readFileSync(`${path}.onnx`), { columns: cells });
+  const errors = X.map((row, i) => Math.abs(Number(prediction![i]) - model.predictOne(row)));
+  assert.ok(Math.max(...errors) < 1e-5, `off by ${Math.max(...errors)}`);
+});
 
 test.run();

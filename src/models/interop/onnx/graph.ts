@@ -35,7 +35,7 @@ export type Graph = {
   /** Adds a constant; returns its name. */
   constant(values: ArrayLike<number>, shape?: readonly number[]): string;
   /** Adds a float64 constant; returns its name. */
-  doubles(values: readonly number[]): string;
+  doubles(values: ArrayLike<number>, shape?: readonly number[]): string;
   /** Converts a value to one of `types`; returns the name of the result. */
   cast(value: string, type: number): string;
   /** Adds a float64 constant of one value; returns its name. */
@@ -97,7 +97,8 @@ export function createGraph(): Graph {
       put(types.single, Float32Array.from(values).buffer, shape),
     double: (value) => put(types.double, Float64Array.of(value).buffer, [1]),
     sizes: (values) => put(types.long, BigInt64Array.from(values, BigInt).buffer, [values.length]),
-    doubles: (values) => put(types.double, Float64Array.from(values).buffer, [values.length]),
+    doubles: (values, shape = [values.length]) =>
+      put(types.double, Float64Array.from(values).buffer, shape),
     cast: (value, type) => node('Cast', [value], { attributes: { to: type } }),
     node,
   };

@@ -13,7 +13,7 @@ import { readTreeValues } from '../../trees/one-row.ts';
 import { type TreesMetadata } from '../../trees/stored.ts';
 import { createInputs, uniqueName, type InputMetadata, type Columns } from './columns.ts';
 import { describeTensor, encodeOnnxFile } from './file.ts';
-import { createGraph, type Graph } from './graph.ts';
+import { createGraph, types, type Graph } from './graph.ts';
 import { createThresholdRestorers } from '../inputs.ts';
 import { sumTrees } from './trees.ts';
 import type { SharedFacts } from '../../core/model/facts.ts';
@@ -84,7 +84,7 @@ function scoreLinear(
   facts: Metadata,
   find: Find,
 ): Scored {
-  const { node, constant } = graph;
+  const { node, cast, doubles } = graph;
   const isKernel = facts.gamma !== undefined;
   const inputs = isKernel ? writeRbfKernel(graph, rows, facts, find) : rows;
   const weights = find.floats('weights');
@@ -93,8 +93,9 @@ function scoreLinear(
   const { intercept, classes, loss } = facts;
   const saved = typeof intercept === 'number' ? [intercept] : find.floats('intercept');
   const start = saved.length > 0 ? saved : new Float32Array(width);
-  const product = node('Gemm', [inputs, constant(weights, [height, width]), constant(start)]);
-  const linear = addMargins(product, width);
+  // In float64, as the model sums: the terms of columns far from zero cancel against the intercept.
+  const operands = [cast(inputs, types.double), doubles(weights, [height, width]), doubles(start)];
+  const linear = addMargins(cast(node('Gemm', operands), types.single), width);
   if (classes.length === 0) {
     return { scores: isLogarithmic(loss) ? node('Exp', [linear]) : linear };
   }
