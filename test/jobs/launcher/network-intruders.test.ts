@@ -160,7 +160,7 @@ test('network: hosts with mismatched options exit with code 2', async () => {
       });
       for (const { code, err } of await Promise.all(ranks.map(({ ended }) => ended))) {
         assert.is(code, 2, err);
-        assert.match(err, /ERR_CONFIG all hosts .*: passes is 3 on rank 0 and 4 on rank 1/);
+        assert.match(err, /ERR_CONFIG all hosts .*: maxIter is 3 on rank 0 and 4 on rank 1/);
       }
       await assertNoProcesses(hosts);
     }),
