@@ -232,7 +232,7 @@ function browserTest(name: string, body: (tab: Tab, visit: Visit) => Promise<voi
 }
 
 const toAddress = (path: string) =>
-  path.replace(/(README|index)\.md$/, '').replace(/\.md$/, '.html');
+  path.replace(/(^|\/)(README|index)\.md$/, '$1').replace(/\.md$/, '.html');
 const select = (selector: string) => `document.querySelector(${JSON.stringify(selector)})`;
 const selectAll = (selector: string) =>
   `[...document.querySelectorAll(${JSON.stringify(selector)})]`;
