@@ -26,13 +26,17 @@ const findLargest = (values: Distribution) => values.indexOf(Math.max(...values)
 /** Each topic has Zipf's law over its own order of the words, and a share of common words. */
 function drawCorpus(random: Random, maxRows: number) {
   const [topicCount, size] = [random.size(3, 20), random.size(300, 3000)];
-  const [length, concentration] = [random.size(6, 150), random.logUniform(0.1, 5)];
+  const [drawnLength, concentration] = [random.size(6, 150), random.logUniform(0.1, 5)];
   const common = 0.3 * random.uniform();
   const zipf = normalize(upTo(size).map((rank) => 1 / (rank + 2)));
   const topics = repeat(topicCount, () =>
     random.shuffle(zipf).map((p, word) => (1 - common) * p + common * zipf[word]!),
   );
   const samplers = topics.map((topic) => createSampler(random, topic));
+  const drawn = Math.min(drawRowCount(random, 3000, Infinity), Math.round(maxTokens / drawnLength));
+  // A smoke run has fewer texts, but as many words: with less, no topic model beats the words' frequencies.
+  const count = Math.min(drawn, maxRows);
+  const length = Math.round((drawnLength * drawn) / count);
   const drawDocument = (): Document => {
     // Pólya's urn draws from a Dirichlet mixture.
     const counts = topics.map(() => concentration / topicCount);
@@ -43,7 +47,6 @@ function drawCorpus(random: Random, maxRows: number) {
     });
     return { words, topic: findLargest(counts) };
   };
-  const count = Math.min(drawRowCount(random, 3000, maxRows), Math.round(maxTokens / length));
   const traits = `${count} texts of ${length} words, ${topicCount} topics, concentration ${concentration.toFixed(1)}`;
   return { topics, concentration, drawDocument, train: repeat(count, drawDocument), traits };
 }
