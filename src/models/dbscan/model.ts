@@ -5,7 +5,7 @@
 //   other rows   belong to the cluster of the nearest core point, if that is within --eps; otherwise they are noise, −1
 //
 // The last rule also labels new rows. The objective is the share of noise; it is reported, not minimized.
-import { findIndices, upTo } from '../../base/lists.ts';
+import { listIndices, findIndices, upTo } from '../../base/lists.ts';
 import { SystemError } from '../../base/errors.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { msg } from '../../base/message.ts';
@@ -94,10 +94,7 @@ async function findCorePoints(session: Session, data: Samples, points: Points, v
 /** Links the core points. Returns the address of their clusters (i32), and the number of clusters. */
 async function linkCorePoints(session: Session, data: Samples, points: Points, values: Options) {
   const { arena } = session.host;
-  const parents = allocateIntegers(
-    arena,
-    new Int32Array(data.rows).map((_, point) => point),
-  );
+  const parents = allocateIntegers(arena, listIndices(data.rows));
   const cells = arena.i32.subarray(parents / 4, parents / 4 + data.rows);
   if (points.facts.hasRemainders) {
     const steps = joinNearPoints(openSweep(session, points), toReach(points, values), cells);

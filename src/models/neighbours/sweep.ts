@@ -1,6 +1,7 @@
 // The search in float64, for what the kernels cannot rank: points with remainders (fine-columns.ts), and distances whose
 // squares overflow. The points are sorted by their first fine column, and a search sweeps outwards from the query, until
 // that column alone is too far. A column is fine because its range is huge beside the distances, so few points are read.
+import { listIndices } from '../../base/lists.ts';
 import { computeRemainder } from '../../base/remainder.ts';
 import type { Tensors } from '../store/tensors.ts';
 import { createDistanceFunction, readPoints, type RowFacts, type RowQuery } from './points.ts';
@@ -19,7 +20,7 @@ type Query = Float64Array;
 type Visitor = (point: number, distance: number) => number;
 
 function sortByKey(keys: Float64Array) {
-  const order = new Int32Array(keys.length).map((_, point) => point);
+  const order = listIndices(keys.length);
   order.sort((a, b) => keys[a]! - keys[b]! || a - b);
   return { order, keys: keys.map((_, place) => keys[order[place]!]!) };
 }

@@ -1,5 +1,5 @@
 // The embedding with which the layout starts. Each of its coordinates goes from 0 to 10.
-import { upTo } from '../../base/lists.ts';
+import { listIndices, upTo } from '../../base/lists.ts';
 import { createPrng, type Prng } from '../../base/prng.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { forEachInSteps, type Steps } from '../../base/steps.ts';
@@ -161,7 +161,7 @@ export async function initializeEmbedding(
   if (init === 'spectral') await fillSpectrally(session, request, { graph, box, target });
   else {
     const read = init === 'pca' ? await projectRows(session, request) : undefined;
-    const rows = new Int32Array(graph.rows).map((_, row) => row);
+    const rows = listIndices(graph.rows);
     const draw = () => target.prng.uniform();
     await runCooperatively(fillBox({ embedding, draw }, { rows, ...box }, read), signal);
   }

@@ -1,4 +1,5 @@
 // Checks and copies the ids and vectors of a call to `VectorIndex`, before the call returns.
+import { listIndices } from '../../../base/lists.ts';
 import { readArrayTag } from '../../../base/built-ins.ts';
 import { configError, formatExcerpt, SystemError } from '../../../base/errors.ts';
 import { freeBuffer } from '../../../base/free.ts';
@@ -120,7 +121,7 @@ export function captureVectors(
   const [{ dimensions, locate }, { metric }] = [openRows(ids, vectors, target.dimensions), target];
   const lastRows = new Map<Id, number>();
   ids.forEach((id, row) => lastRows.set(id, row));
-  const places = new Int32Array(lastRows.size).map((_, i) => i);
+  const places = listIndices(lastRows.size);
   shuffle(createPrng(1), places);
   const size = batchNodes * Math.ceil(blockValues / (batchNodes * dimensions));
   const blocks = Array.from({ length: Math.ceil(places.length / size) }, (_, i) => {

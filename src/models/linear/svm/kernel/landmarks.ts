@@ -1,5 +1,6 @@
 // The landmarks of a kernel machine: a few of the training rows, scaled. Rows of words or categories are mostly zeros, so
 // their nonzero entries are listed by column (assembly/models/rbf.ts), and no cost grows with landmarks × vocabulary.
+import { listIndices } from '../../../../base/lists.ts';
 import { createPrng } from '../../../../base/prng.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { panelBytes } from '../../../../engine/memory/bindings/linalg/gemm.ts';
@@ -24,7 +25,7 @@ function drawRows(
   }: { count: number; randomState: number; weights: Float64Array | undefined },
 ): Int32Array {
   const { below, uniform } = createPrng(randomState);
-  const order = Int32Array.from({ length: rows }, (_, row) => row);
+  const order = listIndices(rows);
   if (weights !== undefined) {
     const keys = weights.map((weight) => -Math.log(1 - uniform()) / weight);
     return order.sort((a, b) => keys[a]! - keys[b]!);
