@@ -72,10 +72,10 @@ export function panel_append(
   }
 }
 
-/** Fills the panels with the first `depth` columns of X, which has `order` rows of f32. */
-export function panel_columns(order: i32, depth: i32, rowBytes: usize, X: usize, size: usize, panels: usize): void {
-  for (let i = 0; i < (order + 3 & ~3); i++, X += rowBytes) {
-    const to = locateInPanels(<usize>i * size, panels);
+/** Fills the panels with `depth` columns of `order` dense f32 rows, from column `left` on. */
+export function panel_columns(order: i32, left: i32, depth: i32, directory: usize, size: usize, panels: usize): void {
+  for (let i = 0; i < (order + 3 & ~3); i++, directory += 16) {
+    const to = locateInPanels(<usize>i * size, panels), X = i < order ? load<usize>(directory) + (<usize>left << 2) : 0;
     for (let j: usize = 0; j < <usize>depth; j++) {
       const value: f32 = i < order ? load<f32>(X + (j << 2)) : 0;
       if (size == 8) store<f64>(to + (j << 5), <f64>value);

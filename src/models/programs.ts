@@ -39,6 +39,8 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'linear-score': async () => (await import('./linear/shared/score.ts')).linearScore,
   'dual-ascent': async () => (await import('./linear/solvers/dual/program.ts')).dualProgram,
   'newton-cg': async () => (await import('./linear/solvers/primal/program.ts')).primalProgram,
+  'row-space': async () => (await import('./linear/solvers/row-space/programs.ts')).rowSpaceProgram,
+  'row-space-weights': async () => (await import('./linear/solvers/row-space/programs.ts')).rowSpaceWeightsProgram,
   'linear-phases': async () => (await import('./linear/solvers/scheduled-cd/program.ts')).scheduledCdProgram,
   'mlr-sgd': async () => (await import('./linear/solvers/sgd/program.ts')).mlrSgd,
   'lasso-solve': async () => (await import('./linear/solvers/working-set/program.ts')).workingSetProgram,

@@ -5,7 +5,7 @@ import { upTo } from '../../src/base/lists.ts';
 import { align } from '../../src/engine/memory/address.ts';
 import { callKernel } from '../../src/models/core/solver/buffers.ts';
 import { gramPanelsBytes, PANEL_DEPTH } from '../../src/engine/memory/bindings/primal/gram.ts';
-import { allClose, close, noise, onEveryTile, same } from '../helpers/lab.ts';
+import { allClose, close, noise, onEveryTile, same, type Lab } from '../helpers/lab.ts';
 import { sumOver, tabulate, positive, boundSum, listRows, type Cell } from '../helpers/primal.ts';
 import { U32 } from '../oracle/rounding.ts';
 
@@ -77,6 +77,10 @@ onEveryTile('panel_append, panel_square, gram_add_sparse: accumulate bands of Σ
     }
 });
 
+/** Index entries for the rows of a matrix at X. */
+const indexRows = (lab: Lab, X: number, rows: number, columns: number) =>
+  lab.input(Int32Array.from(tabulate(rows, 4, (i, k) => (k === 0 ? X + 4 * i * columns : 0))));
+
 onEveryTile('panel_columns, panel_square: the products of all pairs of rows', (lab) => {
   for (const [order, depth] of [
     [1, 1],
@@ -89,7 +93,14 @@ onEveryTile('panel_columns, panel_square: the products of all pairs of rows', (l
       lab.output(new Float64Array(stride * stride)),
       lab.output(gramPanelsBytes(order)),
     ];
-    lab.kernels.panel_columns(order, depth, 4 * columns, lab.input(X), 8, panels);
+    lab.kernels.panel_columns(
+      order,
+      0,
+      depth,
+      indexRows(lab, lab.input(X), order, columns),
+      8,
+      panels,
+    );
     lab.kernels.panel_square(0, order, depth, 8, panels, stride, G);
     lab.f64(G, stride * stride).forEach((got, at) => {
       const [a, b] = [Math.floor(at / stride), at % stride];
@@ -127,7 +138,7 @@ onEveryTile(
       });
       for (let left = 0; left < d; left += PANEL_DEPTH) {
         const depth = Math.min(PANEL_DEPTH, d - left);
-        lab.kernels.panel_columns(order, depth, 4 * d, X + 4 * left, 4, panels);
+        lab.kernels.panel_columns(order, left, depth, indexRows(lab, X, order, d), 4, panels);
         lab.kernels.panel_quantize(order, depth, panels);
         lab.kernels.panel_square(0, order, depth, 4, panels, stride, G);
       }

@@ -183,7 +183,7 @@ export const modelArguments = {
   l1_change: ['n', 'w', 'step'],
   fields_bound: ['count', 'size', 'directory', 'bounds'],
   panel_append: ['storage', 'count', 'directory', 'scale', 'U', 'order', 'features', 'centre', 'filled', 'size', 'panels'],
-  panel_columns: ['order', 'depth', 'rowBytes', 'X', 'size', 'panels'],
+  panel_columns: ['order', 'left', 'depth', 'directory', 'size', 'panels'],
   panel_quantize: ['order', 'depth', 'panels'],
   rows_quantize: ['count', 'stride', 'X'],
   panel_square: ['first', 'last', 'depth', 'size', 'panels', 'stride', 'G'],

@@ -4,10 +4,12 @@
 //   dual           dual coordinate ascent: a few passes suffice if the rows are nearly orthogonal, as texts are
 //   working-set    coordinate descent for the squared loss with an L1 penalty
 //
+// On wide dense rows, a start in their span (row-space/solve.ts) can replace the first two.
 // sgd and scheduled-cd are the paper's programs, and run only when an option names them.
 import {
   type Loss,
   type LossKind,
+  hasMargin,
   isPiecewiseLinear,
   isQuadratic,
   countOutputs,
@@ -56,6 +58,28 @@ function estimateAscentPasses(data: Samples, loss: Loss): number {
   // Replicas do not pay for the logistic loss, so with more data Newton's threads catch up.
   const idle = loss.kind === 'logistic' ? countEntries(data) / 2e5 : 0;
   return passes + idle + startEntries / (countEntries(data) * outputs);
+}
+
+/** Products with wide dense rows: a solve under a weak penalty takes about `most`, and one from a good start `finish`. */
+const wideProducts = { most: 150, perRootCondition: 6, finish: 15 } as const;
+
+/**
+ * True if the Gram matrix of the rows costs less than it saves. `condition`: their mean ‖x‖² over nλ. Other losses keep
+ * their curvature at a close fit, so measuring their gap on the rows would take as long as the whole solve.
+ */
+export function isRowSpaceFaster(
+  data: Samples,
+  { loss, l1Ratio }: Objective,
+  condition: number,
+): boolean {
+  const flattens = hasMargin(loss) || loss.kind === 'logistic' || loss.kind === 'softmax';
+  if (!flattens || l1Ratio > 0 || data.storage !== 'f32' || data.spill !== undefined) return false;
+  const { classes, problems, outputs } = countOutputs(data, loss);
+  const { most, perRootCondition, finish } = wideProducts;
+  const products = Math.min(most, perRootCondition * Math.sqrt(condition));
+  const gram = data.rows / 2 / (problems * (4.5 + 1.5 * classes));
+  const starts = (2 * startEntries) / (countEntries(data) * outputs);
+  return gram + starts + finish < products * (1 - (2 * data.rows) / data.columns);
 }
 
 /** Every host holds the ascent's whole vectors: about 700 MB for this many weights. */

@@ -37,6 +37,11 @@ export type Problem = {
   readonly passesDone?: number;
   /** Initial weights, f32, laid out as in `Solution`. The address of the intercepts is 0 if there are none. */
   readonly from?: InitialWeights;
+  /**
+   * Address of the rows' multipliers, which one method leaves for the next: for each row of this host, an f64 for each
+   * output. At the optimum they are the derivatives of the rows' weighted losses. Zeros stand for none.
+   */
+  readonly multipliers?: number | undefined;
 };
 
 export type SolverRequest = Pick<

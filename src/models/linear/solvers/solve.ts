@@ -1,17 +1,24 @@
-// Solves a linear problem (problem.ts) by the method that choose.ts picks. If that is the dual ascent and it gives up,
-// Newton's method continues from its weights.
+// Solves a linear problem (problem.ts) by the method that choose.ts picks. If the dual ascent gives up, and after a
+// solve in the row space, Newton's method continues from their weights and multipliers.
 import type { PathResult } from './primal/layout.ts';
 import type { InitialWeights } from '../../core/warm-start/warm-start-checks.ts';
-import { type Objective, chooseMethod, estimateNewtonPasses } from './choose.ts';
-import { type PrimalProblem, estimatePrimalBytes, solvePrimal } from './primal/solve.ts';
+import { type Objective, chooseMethod, estimateNewtonPasses, isRowSpaceFaster } from './choose.ts';
+import {
+  type PrimalProblem,
+  estimatePrimalBytes,
+  resumesWithStarts,
+  solvePrimal,
+} from './primal/solve.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { type Session, nothingToAudit } from '../../core/model.ts';
 import type { SizeEstimate } from '../../core/train/size-estimate.ts';
-import { type Solution, type SolverRequest, countOutputs } from './problem.ts';
+import { type Solution, type SolverRequest, countOutputs, hasMargin } from './problem.ts';
 import { estimateStandardizeBytes } from '../shared/scaled-rows.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
 import { shareCheckpoint } from '../../core/train/checkpoint-hooks.ts';
 import { estimateDualBytes, solveDual } from './dual/solve.ts';
+import { localSamples } from '../../core/parallel/rows.ts';
+import { estimateCondition, estimateRowSpaceBytes, solveInRowSpace } from './row-space/solve.ts';
 import { hasEndedEarly } from '../../core/train/run.ts';
 
 /** The L2 penalty with a single λ. */
@@ -49,30 +56,32 @@ async function applyMigration(
   return { ...problem, ...progress, ...(path && { finished: path }) };
 }
 
-export async function solveLinear(
-  job: Session,
+/**
+ * Bytes of the multipliers that one method leaves for the next. Those of several one-vs-rest classes go into every
+ * checkpoint, so they must be no larger than the model.
+ */
+function countMultiplierBytes(data: Samples, { loss, l1Ratio }: Objective): number {
+  const { problems, outputs } = countOutputs(data, loss);
+  const isKept = hasMargin(loss) && l1Ratio === 0 && (problems === 1 || data.rows <= data.columns);
+  return isKept ? localSamples(data).rows * outputs * 8 : 0;
+}
+
+function addMultipliers({ host }: Session, data: Samples, problem: PrimalProblem): PrimalProblem {
+  const bytes = countMultiplierBytes(data, problem);
+  if (bytes === 0) return problem;
+  const multipliers = host.arena.allocate(bytes);
+  host.arena.wipe(multipliers, bytes);
+  return { ...problem, multipliers };
+}
+
+async function startByAscent(
+  session: Session,
   request: SolverRequest,
-  { method, ...given }: LinearProblem,
+  { budget, ...posed }: PrimalProblem & { readonly budget: number },
 ): Promise<LinearSolution> {
-  const problem = await applyMigration(job, request, {
-    ...defaults,
-    ...given,
-    ...(given.lambda === 0 && { l1Ratio: 0 }),
-  });
-  const session = shareCheckpoint(job);
-  if (request.audit) session.warn(nothingToAudit);
   const { data } = request;
+  const problem = addMultipliers(session, data, posed);
   const { loss, lambda = 0 } = problem;
-  const resumed = job.checkpointer?.next?.program;
-  // Newton's method keeps migrated weights as they are; the ascent would rebuild them from duals.
-  const isMigrated = problem.from !== given.from;
-  const first = isMigrated
-    ? 'primal'
-    : (method ??
-      chooseMethod(data, problem, job.checkpointer?.hosts ?? job.world.size, request.partitions));
-  if (resumed !== 'dual-ascent' && (first !== 'dual' || resumed === 'newton-cg'))
-    return solvePrimal(session, request, problem);
-  const budget = method === 'dual' ? Infinity : estimateNewtonPasses(data, loss);
   const {
     bounds,
     solved: _,
@@ -88,21 +97,74 @@ export async function solveLinear(
   return solvePrimal(session, request, { ...problem, from, bounds, passesDone: nIter });
 }
 
+/** The start keeps no state. If it is cut short, a resumed job begins it again, and so ends with the same model. */
+async function startInRowSpace(
+  session: Session,
+  request: SolverRequest,
+  posed: PrimalProblem,
+): Promise<LinearSolution> {
+  const { data } = request;
+  const problem = addMultipliers(session, data, posed);
+  const unsaved = { ...session, checkpointer: undefined };
+  const keepsMultipliers = problem.multipliers !== undefined;
+  const { at, nIter } = await solveInRowSpace(unsaved, { data, problem }, (square, start) =>
+    solvePrimal(unsaved, { ...request, data: square }, { ...problem, ...start, keepsMultipliers }),
+  );
+  const from = splitWeights(at, data, countOutputs(data, problem.loss).outputs);
+  const rest = { ...problem, from, passesDone: nIter };
+  return solvePrimal((await hasEndedEarly(session)) ? unsaved : session, request, rest);
+}
+
+export async function solveLinear(
+  job: Session,
+  request: SolverRequest,
+  { method, ...given }: LinearProblem,
+): Promise<LinearSolution> {
+  const problem = await applyMigration(job, request, {
+    ...defaults,
+    ...given,
+    ...(given.lambda === 0 && { l1Ratio: 0 }),
+  });
+  const session = shareCheckpoint(job);
+  if (request.audit) session.warn(nothingToAudit);
+  const { data, partitions } = request;
+  const [resumed, hosts] = [
+    job.checkpointer?.next?.program,
+    job.checkpointer?.hosts ?? job.world.size,
+  ];
+  const budget = method === 'dual' ? Infinity : estimateNewtonPasses(data, problem.loss);
+  if (resumed === 'dual-ascent') return startByAscent(session, request, { ...problem, budget });
+  if (resumed === 'newton-cg' && resumesWithStarts(job))
+    return solvePrimal(session, request, addMultipliers(session, data, problem));
+  // Newton's method keeps migrated weights as they are; the ascent would rebuild them from duals.
+  if (resumed === 'newton-cg' || problem.from !== given.from)
+    return solvePrimal(session, request, problem);
+  // Explicit partitions give the same model on any number of hosts.
+  const mayReduce = method === undefined && job.world.size === 1 && partitions === undefined;
+  if (mayReduce && isRowSpaceFaster(data, problem, estimateCondition(job.host, data, problem)))
+    return startInRowSpace(session, request, problem);
+  return (method ?? chooseMethod(data, problem, hosts, partitions)) === 'dual'
+    ? startByAscent(session, request, { ...problem, budget })
+    : solvePrimal(session, request, problem);
+}
+
 /** Bytes that `solveLinear` allocates on one host, with the standardization around it. */
 export function estimateLinearBytes(
   estimate: SizeEstimate,
   objective: Objective,
   options: { readonly standardize: boolean },
 ): number {
+  const { data, hosts = 1 } = estimate;
   const scaling =
-    (options.standardize ? momentBytes(estimate) : 0) +
-    estimateStandardizeBytes(estimate.data, options);
-  const isDual = chooseMethod(estimate.data, objective, estimate.hosts ?? 1) === 'dual';
-  return (
-    scaling +
-    Math.max(
-      isDual ? estimateDualBytes(estimate, objective.loss) : 0,
-      estimatePrimalBytes(estimate, objective),
-    )
+    (options.standardize ? momentBytes(estimate) : 0) + estimateStandardizeBytes(data, options);
+  const start = Math.max(
+    chooseMethod(data, objective, hosts) === 'dual'
+      ? estimateDualBytes(estimate, objective.loss)
+      : 0,
+    hosts === 1 && isRowSpaceFaster(data, objective, Infinity)
+      ? estimateRowSpaceBytes(estimate, objective)
+      : 0,
   );
+  const multipliers = start > 0 ? countMultiplierBytes(data, objective) : 0;
+  return scaling + multipliers + Math.max(start, estimatePrimalBytes(estimate, objective));
 }

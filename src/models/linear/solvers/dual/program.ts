@@ -23,7 +23,7 @@ import { advanceReplicas } from './replicated.ts';
 import { findInitialLimit } from './rows.ts';
 import { advanceSerially } from './serial.ts';
 import { derivesDuals, type Advance, type Moments, type ProblemState } from './state.ts';
-import { gatherWeights, loadProblems, openPartitions } from './tasks.ts';
+import { gatherWeights, keepDuals, loadProblems, openPartitions } from './tasks.ts';
 
 /** If another method follows, it keeps a tenth of the passes. */
 function countMaxPasses({ options: { maxIter, passesDone = 0, budget } }: Driver): number {
@@ -217,6 +217,14 @@ export const dualProgram = solver.program(['results'], function* (ctx) {
       home: (partition) => findPartitionWorker(hosts, partitions, partition),
     },
   });
+  if (ctx.options.multipliers !== undefined) {
+    // The slots have the last problems. Without a bound, replicas may have diverged.
+    const sound = problems.slice(-shape.slots).filter(({ dual }) => partitions === 1 || dual > 0);
+    yield* keepDuals(
+      ctx,
+      sound.map(({ cursor }) => cursor.problem),
+    );
+  }
   if (partitions === 1) ctx.shareArray(buffers.solution);
   const { objective, gap, iteration } = summarize(ctx, problems);
   const solved = problems.map(({ status }) => Number(status === 'solved'));

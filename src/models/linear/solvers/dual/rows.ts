@@ -38,6 +38,20 @@ export function clearDuals(ctx: Worker, part: Part): void {
   ctx.arena.wipe(duals, countSlotBytes(ctx.shape, part.partition));
 }
 
+/** Writes the duals to the problem's `multipliers`, whose sign is the opposite. */
+export function exportDuals(ctx: Worker, part: Part, multipliers: number): void {
+  const [{ kernels, data }, { classes, width, outputs }] = [ctx, ctx.shape];
+  const { first, last } = ctx.partition(part.partition);
+  const wide = ctx.array('f64', batchRows * width).byteOffset;
+  for (let row = first; row < last; row += batchRows) {
+    const count = Math.min(batchRows, last - row);
+    const to = multipliers + ((row - data.first) * outputs + part.problem) * 8;
+    kernels.f32_widen(count * width, locateDuals(ctx, part, row).duals, wide);
+    kernels.f64_scale(count * width, -1, wide);
+    kernels.rows_repack(count, classes * 8, width * 8, outputs * 8, wide, to);
+  }
+}
+
 /** The operands that all kernels share, with `sums` set to 0. */
 export function prepareOperands({ data, shape, options, work }: Worker, problem: number) {
   const { batch, kernel } = layOutWork(shape);

@@ -109,7 +109,12 @@ export async function solveDual(
     partitions > 1
       ? await (await import('./row-order.ts')).chooseRowOrder(session, data, needs)
       : 'kept';
-  const options: DualOptions = { ...problem, isMixed: order === 'mixed' };
+  const options: DualOptions = {
+    ...problem,
+    isMixed: order === 'mixed',
+    // The duals of a shuffled copy belong to other rows.
+    ...(order === 'shuffled' && { multipliers: undefined }),
+  };
   const stepNs = countEntries(data) * (3 + outputs);
   const work = { partitions, stepNs, tasks: partitions > 1 ? partitions : problems };
   const mark = arena.mark();

@@ -12,7 +12,7 @@ import {
   type Driver,
   type Worker,
 } from './layout.ts';
-import { clearDuals, measureRows, prepareOperands } from './rows.ts';
+import { clearDuals, exportDuals, measureRows, prepareOperands } from './rows.ts';
 import { resetWeights } from './state.ts';
 
 /** With a single replica on a single host, the threads divide the problems instead of the partitions. */
@@ -103,6 +103,11 @@ export const sumRows = defineProblemTask(
       { limit, w: atZero ? null : viewWeights(ctx, problem) },
     ),
 );
+
+export const keepDuals = defineProblemTask('keep-duals', (ctx, problem: number, partition) => {
+  exportDuals(ctx, { problem, partition }, ctx.options.multipliers!);
+  return {};
+});
 
 const sendWeights = solver.task('send', {}, (ctx) => ctx.shareArray(ctx.buffers.weights));
 

@@ -8,6 +8,7 @@
 import { maxBy } from '../../../../base/lists.ts';
 import { addSums, type TaskSteps } from '../../../core/solver/solver.ts';
 import { ORDINARY_SCALES } from '../../shared/outlier-tolerance.ts';
+import { isPiecewiseLinear } from '../problem.ts';
 import { vectors } from './layout.ts';
 import { hasClassLabels } from './objective.ts';
 import { centreGradient } from './preconditioner.ts';
@@ -37,9 +38,12 @@ export function isExactFit(run: Run): boolean {
   return run.point.objective < 1e-11 * Math.max(initial, terms);
 }
 
-/** The gap to aim at: smaller if rounding has used up some of the tolerance. */
-export const getTarget = (run: Run, value: number): number =>
-  getAllowedGap(run, value) * 0.1 ** run.state.progress.retries;
+/** The gap to aim at: smaller if rounding has used up some of the tolerance. A loss with a kink keeps room for its slack. */
+export function getTarget(run: Run, value: number): number {
+  const { retries, widening = 1 } = run.state.progress;
+  const least = isPiecewiseLinear(run.ctx.options.loss) ? 0.5 : 0;
+  return widening * getAllowedGap(run, value) * Math.max(least, 0.1 ** retries);
+}
 
 /** The typical size of a score's error: 1 on the scale of margins and logarithms. */
 export function estimateScoreUnit({ ctx }: Run, value: number): number {

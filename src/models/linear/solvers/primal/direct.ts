@@ -11,6 +11,7 @@ import { align } from '../../../../engine/memory/address.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import type { TaskSteps } from '../../../core/solver/solver.ts';
 import { axpy, clear, copy, dot } from '../../../core/solver/vectors.ts';
+import { factorBelow, factorInBlocks, type Matrix } from '../dense-gram.ts';
 import { isQuadratic } from '../problem.ts';
 import {
   computeFeatureGram,
@@ -44,38 +45,7 @@ const sampleProducts = 16;
 /** For each cell, the work of gathering the active rows, and of the solves over them. Other losses have several directions for a factor. */
 const rowCellCost = { quadratic: 60, other: 200 } as const;
 
-/** Columns of the factor that take one clock. */
-const blockColumns = 64;
-
-type Matrix = { readonly offset: number; readonly stride: number };
-
-function factorRows(
-  { kernels, buffers }: Pick<Driver, 'kernels' | 'buffers'>,
-  { offset, stride }: Matrix,
-  left: number,
-  first: number,
-): void {
-  const [last, right] = [Math.min(stride, first + blockColumns), left + blockColumns];
-  kernels.factor_block(
-    first,
-    last,
-    left,
-    right,
-    buffers.floors.byteOffset,
-    stride,
-    buffers.gram.byteOffset + offset * 8,
-  );
-}
-
-const factorBelow = solver.parallelFor(
-  'factor',
-  (ctx, { first, last }, [matrix, left]: [Matrix, number]) => {
-    for (let block = first; block < last; block++) {
-      ctx.poll();
-      factorRows(ctx, matrix, left, left + (block + 1) * blockColumns);
-    }
-  },
-);
+const runBelow = solver.parallelFor('factor', factorBelow);
 
 /**
  * Subtracts a bound of the columns' rounding errors from the diagonal of their Gram matrix. A combination of columns that
@@ -105,10 +75,7 @@ function* factorize(run: Run, matrix: Matrix) {
     floors[i] = l2 > 0 ? 0 : rankTolerance * Math.abs(gram[cell]!);
     if (l2 > 0) gram[cell]! += l2 + jitter * gram[cell]!;
   }
-  for (let left = 0; left < stride; left += blockColumns) {
-    factorRows(ctx, matrix, left, left);
-    yield* factorBelow(ctx, Math.ceil((stride - left) / blockColumns) - 1, [matrix, left]);
-  }
+  yield* factorInBlocks(ctx, matrix, runBelow);
   return (x: Float64Array): void => {
     for (const transposed of [0, 1]) {
       ctx.kernels.factor_substitute(

@@ -6,7 +6,8 @@ import { rangeItems } from '../../../core/parallel/phases.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import type { Chunk } from '../../../core/solver/partition.ts';
 import type { TaskSteps } from '../../../core/solver/solver.ts';
-import { clear, copy } from '../../../core/solver/vectors.ts';
+import { copy } from '../../../core/solver/vectors.ts';
+import { rowBands, squareRows } from '../dense-gram.ts';
 import { sliceCells, solver, vectors, type Driver, type Rows, type Worker } from './layout.ts';
 import { getMemory, locateRow } from './row-state.ts';
 import { PANEL_DEPTH } from '../../../../engine/memory/bindings/primal/gram.ts';
@@ -204,30 +205,12 @@ const gatherActiveRows = solver.task(
   },
 );
 
-/** The triangle is divided among threads in this many bands of equal area. */
-const rowBands = 64;
-
 const squareActiveRows = solver.parallelFor(
   'row-gram',
   (ctx, bands, [order, size]: [number, number]) => {
-    const { kernels, buffers, shape } = ctx;
-    const [stride, rowBytes] = [align(order, 4), align(shape.columns, 4) * 4];
-    const [first = 0, last = 0] = [bands.first, bands.last].map((band) =>
-      align(Math.ceil(order * Math.sqrt(band / rowBands)), 4),
-    );
-    const G = clear(ctx, buffers.gram.subarray(first * stride, last * stride)).byteOffset;
-    const { panels } = getMemory(ctx);
-    for (let left = 0; first < last && left < shape.columns; left += PANEL_DEPTH) {
-      const depth = Math.min(PANEL_DEPTH, shape.columns - left);
-      const X = buffers.activeRows.byteOffset + left * 4;
-      kernels.panel_columns(Math.min(last, order), depth, rowBytes, X, size, panels);
-      if (size === 4) kernels.panel_quantize(Math.min(last, order), depth, panels);
-      for (let top = first; top < last; top += 128) {
-        ctx.poll();
-        const band = G + (top - first) * stride * 8;
-        kernels.panel_square(top, Math.min(last, top + 128), depth, size, panels, stride, band);
-      }
-    }
+    const [{ columns }, { panels }] = [ctx.shape, getMemory(ctx)];
+    const directory = ctx.buffers.activeIndex.byteOffset;
+    squareRows(ctx, bands, { order, columns, directory, size, panels });
   },
 );
 

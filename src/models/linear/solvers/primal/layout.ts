@@ -27,6 +27,8 @@ export type PrimalOptions = Omit<Problem, 'lambda'> &
     readonly scale?: number;
     /** Lower bounds of the problems' optima, from an earlier method. */
     readonly bounds?: readonly number[];
+    /** True if `multipliers` gets the final ones. */
+    readonly keepsMultipliers?: boolean;
     /** The beginning of a path that an earlier solver has finished. */
     readonly finished?: {
       readonly lambdas: readonly number[];
@@ -139,6 +141,8 @@ export function computeShape({ data, options, partitions, hosts }: Sizes) {
       !isSharded &&
       countEntries(data) <= 2 * matrixCells.max,
     hasMultipliers,
+    /** A checkpoint needs the given multipliers of the classes that have not started. */
+    savesStarts: problems > 1 && options.multipliers !== undefined,
     probesScores,
     /** Out of core, scores are recomputed. Multipliers need the latest ones, and so do shards, which send one vector a task. */
     scoreCopies: !probesScores ? 0 : data.spill ? Number(hasMultipliers || isSharded) : 2,
@@ -211,7 +215,7 @@ export const solver = new Solver({
   buffers: listBuffers,
   local: listLocalBuffers,
   indexesOnScan: true,
-  pieces: [...shardPieces, 'multipliers'],
+  pieces: [...shardPieces, 'multipliers', 'starts'],
   chunkRows: ({ chunkRows }) => chunkRows,
   workBytes: ({ data, isSharded }) => (isSharded ? 16 : unpackBytes(data, 0)),
   hasPlainTasks: ({ isSharded }) => !isSharded,

@@ -23,7 +23,14 @@ import { descend, shouldDescend } from './descent.ts';
 import { findFields } from './fields.ts';
 import { results, savedVectors, solutionRecords, solver, vectors, type Driver } from './layout.ts';
 import { backtrack, roundingError, searchLine } from './line-search.ts';
-import { estimateSmoothingError, startMultipliers, updateMultipliers } from './multipliers.ts';
+import {
+  estimateSmoothingError,
+  keepMultipliers,
+  loadMultipliers,
+  startMultipliers,
+  updateMultipliers,
+  widenSlack,
+} from './multipliers.ts';
 import { chooseSpacing, computeNewtonDirection } from './newton.ts';
 import { evaluate } from './objective.ts';
 import { centreGradient, restoreFactor } from './preconditioner.ts';
@@ -31,6 +38,7 @@ import { computeProximalDirection } from './proximal.ts';
 import { allocateRows } from './row-state.ts';
 import { createProgress, isSmoothed, type Point, type Run, type State } from './state.ts';
 import {
+  estimateRoundingCost,
   loadWeights,
   resetWeights,
   roundWeights,
@@ -67,6 +75,7 @@ function* startProblem(run: Run): TaskSteps<void> {
   resetWeights(run);
   if (ctx.shape.hasMultipliers) yield* startMultipliers(run);
   if (state.start.hasWeights) yield* loadWeights(run);
+  if (state.start.hasWeights && ctx.options.multipliers !== undefined) yield* loadMultipliers(run);
   yield* evaluate(run);
   state.progress.initial = run.point.objective;
 }
@@ -144,20 +153,25 @@ function* takeStep(run: Run, certificate: Certificate): TaskSteps<void> {
 /** Rounds the weights and records their result. Returns false if they need more iterations after all. */
 function* finishProblem(run: Run, { gap }: Certificate, isFinal: boolean): TaskSteps<boolean> {
   const { ctx, state } = run;
-  const unrounded = run.point.objective;
+  const unrounded = run.point;
+  if (ctx.options.keepsMultipliers) yield* keepMultipliers(run);
   const nonzeros = yield* roundWeights(run);
   yield* evaluate(run, 'value');
   const { objective } = run.point;
-  const bound = isExactFit(run) ? objective : unrounded - gap;
-  const allowed = getAllowedGap(run, objective);
-  // Rounding moves the rows off their kinks, however well these are met.
-  const isFutile = isSmoothed(run) && objective - unrounded > allowed;
+  const bound = isExactFit(run) ? objective : unrounded.objective - gap;
+  const [allowed, cost] = [getAllowedGap(run, objective), objective - unrounded.objective];
+  // Rounding moves the rows off their kinks, however well these are met. Only more slack helps then.
+  const canImprove = () =>
+    !isSmoothed(run) ||
+    (cost <= allowed && state.progress.widening === undefined) ||
+    widenSlack({ ...run, point: unrounded }, cost);
   if (
     !isFinal &&
-    !isFutile &&
     objective - bound > allowed &&
-    state.progress.retries++ < maxRetries
+    state.progress.retries < maxRetries &&
+    canImprove()
   ) {
+    state.progress.retries += 1;
     yield* evaluate(run);
     return false;
   }
@@ -168,6 +182,13 @@ function* finishProblem(run: Run, { gap }: Certificate, isFinal: boolean): TaskS
     { lambda, objective: objective / rows, gap: Math.max(0, objective - bound) / rows, nonzeros },
   ];
   return true;
+}
+
+/** True if the objective no longer falls, and the gap either does not or is already below the cost of rounding. */
+function* hasStalled(run: Run, { gap }: Certificate): TaskSteps<boolean> {
+  const { idle } = run.state.progress;
+  if (idle === 0 || idle >= maxIdle) return idle > 0;
+  return !isSmoothed(run) && !run.ctx.shape.hasL1 && gap <= (yield* estimateRoundingCost(run));
 }
 
 /** One Newton iteration, or the end of a problem. Returns true after the last. */
@@ -188,7 +209,7 @@ function* runPass(run: Run): TaskSteps<boolean> {
 
   const isSolved = certificate.gap <= getTarget(run, objective);
   const isExhausted = progress.iterations >= options.maxIter || ctx.ending;
-  const isFinal = isExhausted || progress.idle >= maxIdle;
+  const isFinal = isExhausted || (yield* hasStalled(run, certificate));
   if (!isSolved && !isFinal) {
     const hasMoved = shape.hasMultipliers && (yield* updateMultipliers(run));
     yield* takeStep(run, hasMoved ? yield* certify(run) : certificate);
@@ -209,11 +230,12 @@ function* runPass(run: Run): TaskSteps<boolean> {
 
 /** `owned`: the number of features in each shard. */
 function describePieces(ctx: Driver, owned: readonly number[]): ShardedState | undefined {
-  const { width, isSharded, hasMultipliers } = ctx.shape;
+  const { width, outputs, isSharded, hasMultipliers, savesStarts } = ctx.shape;
   if (!isSharded && !hasMultipliers) return undefined;
   return describeRowPieces(ctx, {
     ...(isSharded && { shards: (_, p) => savedVectors * (owned[p]! + 1) * width * 8 }),
     ...(hasMultipliers && { multipliers: (rows) => rows * width * 8 + 16 }),
+    ...(savesStarts && { starts: (rows) => rows * outputs * 8 }),
   });
 }
 

@@ -40,12 +40,18 @@ function createMemory({ arena, shape, data }: Worker) {
 
 export const getMemory = defineState(createMemory);
 
+/** Address of a row's values in the problem's `multipliers`. */
+export const locateGiven = ({ options, data, shape }: Worker, row: number): number =>
+  options.multipliers! + (row - data.first) * shape.outputs * 8;
+
 export function allocateRows(ctx: Worker, { index, first, last }: Rows): void {
-  const { width, hasMultipliers } = ctx.shape;
+  const { width, outputs, hasMultipliers, savesStarts } = ctx.shape;
   const multiplierBytes = hasMultipliers ? (last - first) * width * 8 : 0;
   const bytes = (last - first) * countRowBytes(ctx.shape) - multiplierBytes;
   getMemory(ctx).partitions[index] = ctx.arena.allocate(bytes);
   if (hasMultipliers) ctx.pieces('multipliers').make(index, multiplierBytes + 16);
+  if (savesStarts)
+    ctx.pieces('starts').lay(index, (last - first) * outputs * 8, locateGiven(ctx, first));
 }
 
 /** Addresses of a row's values. `previous`: its scores at the evaluation before the last. */

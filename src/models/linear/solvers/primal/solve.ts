@@ -159,6 +159,10 @@ async function chooseLayout(
   return { ...(hosts.every((each) => each.fits) ? preferred : whole), maxCells };
 }
 
+/** True if the state that the session resumes from has the multipliers of an earlier method. */
+export const resumesWithStarts = ({ checkpointer }: Session): boolean =>
+  checkpointer?.next?.parts.some((part) => part.split(' ')[0] === 'starts') === true;
+
 /** The solution of the last λ. `values`: the results of all. */
 export async function solvePrimal(
   session: Session,

@@ -45,6 +45,8 @@ export type Progress = {
   /** See assembly/primal/losses.ts. */
   sigma: number;
   slack: number;
+  /** The factor by which slack and target exceed what the tolerance allows, because rounding would cost more. */
+  widening?: number;
   /** The typical error of a score at the start, and σ in its natural unit; 0 while the loss is not smoothed. */
   unit: number;
   sharpness: number;

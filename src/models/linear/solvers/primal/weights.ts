@@ -108,6 +108,17 @@ export function* loadWeights(run: Run): TaskSteps<void> {
   yield* deflateWeights(run);
 }
 
+const sumCurvedSquares = vectors.reduce('rounding', (ctx, { cells, weights, diagonal, search }) => {
+  const [w, scaled] = [weights.byteOffset, clear(ctx, search).byteOffset];
+  ctx.kernels.f64_weighted_axpy(cells, 1, diagonal.byteOffset, w, scaled);
+  return { sum: ctx.kernels.f64_dot(cells, w, scaled) };
+});
+
+/** What rounding the weights to f32 adds to a smooth objective on average: each moves by about 2⁻²⁵ of its size. */
+export function* estimateRoundingCost({ ctx }: Run): TaskSteps<number> {
+  return (2 ** -50 * (yield* sumCurvedSquares(ctx)).sum) / 2;
+}
+
 const roundFeatures = vectors.reduce('round', (ctx, shard) => {
   const { cells, weights, previous: error, means, operands: sums, search } = shard;
   copy(ctx, weights, error);
