@@ -32,9 +32,12 @@ export const canRevectorize = (): boolean =>
 export const canRevectorizeModule = (): boolean =>
   canRevectorize() && process.getBuiltinModule('node:worker_threads').isMainThread;
 
-/** The flags that make V8 optimize a whole module at once, and widen it; and their opposites. */
+/**
+ * The flags that make V8 optimize a module's first 32 functions at once, and widen them; and their opposites. Other threads
+ * see them too, so `--no-liftoff` is not among them: V8 aborts if one first calls a function while it is set.
+ */
 const compilerFlags = [
-  ['--no-liftoff', '--liftoff'],
+  ['--wasm-tier-mask-for-testing=-1', '--wasm-tier-mask-for-testing=0'],
   ['--no-wasm-lazy-compilation', '--wasm-lazy-compilation'],
   [revectorizerFlag, '--no-experimental-wasm-revectorize'],
 ] as const;

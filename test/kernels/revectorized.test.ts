@@ -65,7 +65,7 @@ for (const version of testedNodeVersions) {
         run(node, ['-e', program], { FLAG, PERPETUUM_WIDE_TILES: setting });
       const narrow = await train('--liftoff', 'off');
       assert.match(narrow, /^true /);
-      for (const flag of ['--liftoff', '--no-liftoff', revectorizerFlag])
+      for (const flag of ['--liftoff', '--no-wasm-deopt --no-liftoff', revectorizerFlag])
         assert.is(await train(flag), narrow, flag);
     },
   );
