@@ -3,7 +3,7 @@
 //   most values not 0    m: mean; 1/s: standard deviation
 //   most values 0        m = 0, so that zeros stay 0 and cost nothing; 1/s: root mean square, but at least a fifth
 //                        of the root mean square of the nonzero values, or rare values would become very large
-//   categories, tags     unscaled, 0 or 1: rare ones would become large, and be overfitted
+//   categories, words    unscaled, as are tags: rare ones would become large, and be overfitted
 //   pixels               the same m and s for all columns: in tables their mean and standard deviation; otherwise
 //                        m = 0 and 1/s the root mean square
 import { collective } from '../../base/collective.ts';
@@ -32,8 +32,8 @@ function columnScaling(rows: number, { count, sum, sumSquares }: Moments, keepsZ
 const findIndicatorColumns = ({ schema }: Samples): ReadonlySet<number> =>
   new Set(
     schema?.features.flatMap((feature) => {
-      const hasTags = feature.kind === 'words' && feature.separator !== undefined;
-      const names = feature.kind === 'category' ? feature.categories : hasTags ? feature.words : [];
+      const words = feature.kind === 'words' ? feature.words : [];
+      const names = feature.kind === 'category' ? feature.categories : words;
       return names.map((_, k) => feature.to + k);
     }),
   );

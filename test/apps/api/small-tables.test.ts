@@ -56,6 +56,22 @@ test('a network that stops early lowers its default learning rate, but not a giv
   assert.ok(losses[0]! < 0.99 * losses[1]!, losses.join());
 });
 
+test('a network does not overfit the rare words of a text', async () => {
+  const { normal, normals, below, uniform } = createRandom(12, 5);
+  const effects = normals(20);
+  const spell = (word: number) =>
+    `${100 + word}`.replaceAll(/\d/g, (digit) => `${'bdfgklmnrt'[+digit]}a`);
+  const rows = upTo(2000).map(() => {
+    const [word, x] = [below(20), normal()];
+    const others = upTo(10).map(() => 20 + Math.floor(800 ** uniform()));
+    return { review: [word, ...others].map(spell).join(' '), x, y: x + effects[word]! };
+  });
+  const options = { threads, hiddenLayerSizes: [32], table: { text: ['review'] } };
+  const model = await new P.MLPRegressor(options).fit(rows.slice(0, 1000), 'y');
+  const { r2 } = await model.score(rows.slice(1000));
+  assert.ok(r2 > 0.9, `${r2}`);
+});
+
 test('a network does not overfit rare tags', async () => {
   const { normal, normals, below } = createRandom(12, 4);
   const effects = normals(200);
