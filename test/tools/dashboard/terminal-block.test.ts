@@ -55,6 +55,22 @@ test('progress display: the rate counts only epochs since the last restart', () 
   assert.match(shown.join('\n'), /epoch {2}4\/25.* 21\.0\u00a0s left\n.* 1 epochs\/s/);
 });
 
+test('terminal: the rate and the time left hold if reports arrive in bursts', () => {
+  const start = half.at(-1)!.at;
+  const passes = Array.from({ length: 400 }, (_, i): LogLine => {
+    const values = { pass: 20 + i, passes: 1620, loss: 0.4 };
+    const at = start + 1 + Math.floor(i / 20) + (i % 20) / 1000;
+    return { at, kind: 'progress', rank: 0, clock: 200 + 10 * i, values };
+  });
+  const shown = createBlock([...half, ...passes]).lines({
+    width: 110,
+    color: false,
+    seconds: start + 21,
+  });
+  // 20 epochs a second, and 1,200 to go.
+  assert.match(shown.join('\n'), / (1\smin|5\d)[^\n]* left\n.* 2[\d.]+ epochs\/s/);
+});
+
 test('progress display: fits any width, and has the same text with or without color', () => {
   const block = createBlock(half);
   let before = 0;

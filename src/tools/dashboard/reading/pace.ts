@@ -13,15 +13,19 @@ export function readProgress(
   return all === undefined ? undefined : { done, all, noun: 'pass' };
 }
 
+/** The least that a rate is taken over. Reports arrive in bursts, so a few quick steps would seem far quicker than they are. */
+const rateWindow = { steps: 10, seconds: 5 } as const;
+
 /** Passes or clocks per second over the last steps. Steps before a restart are ignored, since it rewinds the count. */
 export function computeRate({
   steps: all,
   restarts,
 }: Run): { perSecond: number; unit: string } | undefined {
-  const steps = selectCurrentSteps(all)
-    .filter(({ at }) => at >= restarts.at)
-    .slice(-10);
-  const [from, to] = [steps[0], steps.at(-1)];
+  const steps = selectCurrentSteps(all).filter(({ at }) => at >= restarts.at);
+  const to = steps.at(-1);
+  const spansWindow = ({ at }: Step, i: number) =>
+    steps.length - i >= rateWindow.steps && to!.at - at >= rateWindow.seconds;
+  const from = steps.findLast(spansWindow) ?? steps[0];
   if (from === undefined || to === undefined || to.at <= from.at) return undefined;
   const counted = readProgress(to)?.noun ?? 'pass';
   const readCount = ({ values }: Step) =>
