@@ -133,6 +133,6 @@ export function formatCell({ feature, columns }: Field, row: ArrayLike<number>):
 /** `churned = yes`, or only the class if the label has no name. */
 export function formatSubject({ classes, schema }: SampleFacts, classIndex: number): string {
   const label = schema?.label?.name ?? '';
-  if (classes.length === 0) return label === '' ? 'the number' : label;
+  if (classes.length === 0) return label === '' ? 'the target' : label;
   return label === '' ? `"${classes[classIndex]}"` : `${label} = ${classes[classIndex]}`;
 }
