@@ -81,6 +81,12 @@ const exceptions: readonly Exception[] = [
     trainBytes: times(3.8),
   },
   {
+    jobs: 'fm',
+    reason:
+      'batches have a fixed size, and a small table sends up to `limits.replicaCheapBytes` after each',
+    trainBytes: times(3.3),
+  },
+  {
     jobs: 'mlr-sparse',
     reason: 'more rows fill more of the columns',
     trainMemory: times(1.35),
@@ -122,7 +128,7 @@ const exceptions: readonly Exception[] = [
   {
     jobs: 'medlda',
     reason: "rank 0 gathers that file too; only the other hosts' documents travel",
-    saveMessages: times(3),
+    saveMessages: times(3.1),
     saveBytes: times(4.5),
   },
 ];

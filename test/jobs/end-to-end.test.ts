@@ -189,7 +189,14 @@ longTest('a custom program trains with a custom kernel', async () => {
     assert.ok(Number(done['objective']) < 0.4, `hinge loss ${String(done['objective'])}`);
     const tensors = readSafetensors(readFileSync(join(model, 'weights.safetensors')));
     assert.equal(tensors.get('w')?.shape, [1, 123]);
-    const scored = await perpetuum(['evaluate', model, a9a, '--json']);
+    const scored = await perpetuum([
+      'evaluate',
+      model,
+      a9a,
+      '--program',
+      built('04-own-program.js'),
+      '--json',
+    ]);
     assert.is(scored.code, 0, scored.err);
     const { accuracy } = lastEvent(scored)['metrics'] as { accuracy: number };
     assert.ok(accuracy > 0.8, `accuracy ${accuracy}`);

@@ -49,20 +49,26 @@ async function checkRepeatable(line: string) {
     (await train(line, site)).modelHash,
     (await train(line, { threads: [1] })).modelHash,
   ];
+  const notes: string[] = [];
   for (const [run, program] of site.programs.entries()) {
     if (run < site.programs.lastIndexOf(program)) continue;
-    const { modelHash, notes } = await train(line, createFailingSite(run)).catch(
-      (error: unknown) => {
-        throw new Error(`${line}: ${program} was not repeated`, { cause: error });
-      },
-    );
-    assert.match(notes, /using 1 of 2 threads/);
+    const failing = createFailingSite(run);
+    const { modelHash, ...done } = await train(line, failing).catch((error: unknown) => {
+      throw new Error(`${line}: ${program} was not repeated`, { cause: error });
+    });
+    notes.push(done.notes);
+    assert.ok(failing.programs.length > site.programs.length, `${line}: ${program} ran only once`);
     assert.ok(hashes.includes(modelHash), `${line}: ${program}`);
   }
+  // A step that is repeated within a trial's fold is as quiet as the fold.
+  assert.match(notes.join('\n'), /using 1 of 2 threads/);
 }
 
+/** These may overwrite their rows, so they cannot start over. */
+const consumers = ['mf', 'neighbour-search'];
+
 for (const [name, line] of some(
-  [...jobs].filter(([model]) => model !== 'mf'),
+  [...jobs].filter(([model]) => !consumers.includes(model)),
   12,
 )) {
   test(`fewer threads: ${name} gives the same model after running out of memory at any stage`, async () => {
