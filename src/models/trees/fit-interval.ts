@@ -114,7 +114,11 @@ async function fitSpread(session: Session, request: Request, percent: number) {
   });
   const { from: _, ...cold } = request;
   const own = { data, options, validation: undefined, replayed: undefined, maxIter: undefined };
-  const { facts, tensors } = await train(session, { ...cold, ...own });
+  // Its trial is part of the calibration, and chooses none of the model's settings.
+  const { facts, tensors } = await train(
+    { ...session, onTrial: () => undefined },
+    { ...cold, ...own },
+  );
   return values && { values, facts, tensors: tensors as readonly Tensor[] };
 }
 

@@ -29,6 +29,7 @@ const sampleShare = all ? 0.02 : 0.01;
 
 /** Cells that have found a fault which no other test shows. They always run. */
 const pinnedCells = [
+  'boosting regression table --interval 80: replayed settings stay on a larger batch',
   'boosting regression table --loss poisson: labels × 1e-7',
   'dnn multiclass sparse: warm start with fewer classes',
   'dnn multiclass table --validation-fraction 0.2 --eval-metric accuracy: hosts 1, threads 1, sorted',
