@@ -46,7 +46,8 @@ export function choosePositiveClass(
   rows: readonly number[] = [],
 ): number {
   if (classes.length !== 2) return -1;
-  return findYesClass(classes) ?? ((rows[0] ?? 0) < (rows[1] ?? 0) ? 0 : 1);
+  // Sums of weights that are equal in one unit differ by rounding in another.
+  return findYesClass(classes) ?? ((rows[0] ?? 0) < (1 - 1e-9) * (rows[1] ?? 0) ? 0 : 1);
 }
 
 /** Index of a saved model's positive class, from its metadata. Cards of earlier versions do not name the class. */

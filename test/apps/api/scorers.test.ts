@@ -70,6 +70,19 @@ test("a metric that is called alone takes a model's positive class", async () =>
   }
 });
 
+test('classes of equal weight have the same positive one in any unit', () => {
+  const [actual, predicted] = [
+    ['cat', 'dog', 'dog'],
+    ['cat', 'cat', 'dog'],
+  ];
+  // 0.1 + 0.2 exceeds 0.3.
+  for (const sampleWeight of [
+    [3, 1, 2],
+    [0.3, 0.1, 0.2],
+  ])
+    assert.is(P.precisionScore(actual, predicted, { sampleWeight }), 1);
+});
+
 test('a metric refuses what does not tell the positive class', async () => {
   const { X, y } = draw(['fraud', 'legit']);
   const model = await bayes().fit(X, y);
