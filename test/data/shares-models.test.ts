@@ -102,7 +102,7 @@ for (const [kind, textOf] of [
   ['dense', denseText],
 ] as const) {
   test(`mlr: ${kind}: SGD step sizes match those of a single host`, async () => {
-    const options = { lambda: 1e-3, intercept: true, batchSize: 16, limitsDecay: true };
+    const options = { lambda: 1e-3, fitIntercept: true, batchSize: 16, limitsDecay: true };
     for (const rows of all ? [2, 700, 1500] : [700]) {
       const path = put(textOf(rows));
       const readSteps = async ({ session, data }: Opened) => {

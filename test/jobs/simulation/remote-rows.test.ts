@@ -7,17 +7,23 @@ import { longTest } from '../../helpers/long.ts';
 
 const quickJobs = ['logistic', 'lasso', 'nmf', 'sparse-coding'];
 
-/** Bytes for each remote row, a little above today's counts. All but the first three reach a maximum on larger data. */
+/** Bytes for each remote row, a little above today's counts. All but the first four reach a maximum on larger data. */
 const exceptions: readonly (readonly [jobs: string, bytes: number, reason: string])[] = [
   ['dml', Infinity, 'every host has all rows'],
   ['extra-trees', 160, 'every host gathers the binned rows'],
   ['decision-tree', 160 + 4 * 64, 'every host also gathers the exact values of 64 columns'],
   [
-    'boosting random-forest',
-    160,
-    'bins are cut from a sample of all rows, and trees draw from all',
+    'random-forest',
+    160 + 90,
+    'trees draw from all rows, and keep the copies that this test makes together',
   ],
+  ['boosting', 160, 'bins are cut from a sample of all rows'],
   ['logistic-sparse', 1250, 'a local run has up to 64 partitions, by the entries of all hosts'],
+  [
+    'kmeans gaussian-mixture',
+    130,
+    'the partitions, each with its sums, follow the rows of all hosts',
+  ],
   ['truncated-svd', 475, 'with far fewer rows than columns, the basis is over the rows'],
   ['fm mf-als', 120, 'layout and messages follow the uses of each feature'],
   ['medlda', 170, 'the word table is sized by all of the text'],
