@@ -56,7 +56,7 @@ test('progress display: the rate counts only epochs since the last restart', () 
 });
 
 test('terminal: the rate and the time left hold if reports arrive in bursts', () => {
-  const start = half.at(-1)!.at;
+  const start = half.at(-1).at;
   const passes = Array.from({ length: 400 }, (_, i): LogLine => {
     const values = { pass: 20 + i, passes: 1620, loss: 0.4 };
     const at = start + 1 + Math.floor(i / 20) + (i % 20) / 1000;
