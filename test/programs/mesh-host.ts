@@ -6,7 +6,14 @@ import { joinMesh } from '../../src/engine/transport/tcp/mesh.ts';
 type Argument = { rank: number; size: number; port: number; tls: boolean; leave?: number };
 
 const { rank, size, port, tls, leave } = JSON.parse(process.argv[2] ?? '') as Argument;
-const mesh = await joinMesh({ ...base, rank, size, port, secret: tls ? secret : undefined });
+const mesh = await joinMesh({
+  ...base,
+  rank,
+  size,
+  port,
+  secret: tls ? secret : undefined,
+  insecure: !tls,
+});
 process.send?.('ready');
 if (leave !== undefined) {
   process.disconnect();
