@@ -157,8 +157,9 @@ test('profile: samples resolve to function names and source files', () => {
   assert.ok(named(lanes) > 0.95, `${named(lanes)} of busy samples`);
   const find = (name: string) => lanes.frames.find((frame) => frame[0] === name)?.[1];
   assert.is(find('runLoop'), 'src/engine/runtime/loop.ts', 'of a bundled file');
-  const own = lanes.frames.find((frame) => frame[1] === 'planted.mjs');
-  assert.is(own?.[0], 'push', 'of the user');
+  // A sample may also catch the module while it loads.
+  const own = lanes.frames.filter(([, file]) => file === 'planted.mjs');
+  assert.ok(own.map(([name]) => name).includes('push'), 'of the user');
   const users = lanes.frames.filter((frame) => classifyFrame(frame) === 'user');
   assert.equal([...new Set(users.map(([, file]) => file))], ['planted.mjs']);
   const numbered = lanes.frames.filter(([name]) => /^(push|steps|run)\d+$/.test(name));
