@@ -128,7 +128,7 @@ const exceptions: readonly Exception[] = [
   {
     jobs: 'medlda',
     reason: "rank 0 gathers that file too; only the other hosts' documents travel",
-    saveMessages: times(3.1),
+    saveMessages: times(3),
     saveBytes: times(4.5),
   },
 ];
