@@ -163,7 +163,7 @@ inBrowser('the page says that a noisy loss falls', async () => {
         verdicts.add((await tab.evaluate<string>(title)).split(':')[0]!);
         next = 1 + (await tab.evaluate<number>(epoch));
       }
-      assert.equal(verdicts, new Set(['Converging']));
+      assert.equal([...verdicts], ['Converging']);
     });
   } finally {
     run.child.kill('SIGKILL');

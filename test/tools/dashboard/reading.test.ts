@@ -185,6 +185,21 @@ test('trend: noise hides no slow fall, and makes no rise', () => {
   );
 });
 
+test('trend: an outlier at the end hides no slow fall', () => {
+  const prng = createTestPrng(8);
+  const losses = Array.from(
+    { length: 600 },
+    (_, pass) => 1 - 1e-5 * pass + 1e-3 * drawNormal(prng),
+  );
+  const directions = Array.from({ length: 40 }, (_, errors) => {
+    const steps = losses.with(-1, losses.at(-1) + 2.5e-4 * errors).map((loss, pass) => {
+      return { at: pass, clock: pass, values: { iteration: pass + 1, loss } };
+    });
+    return computeTrend(steps, 'loss')!.direction;
+  });
+  assert.equal([...new Set(directions)], ['better']);
+});
+
 test('trend: the passes that a restart repeats are no rise', () => {
   const steps = [1, 2, 3, 4, 5, 6, 7, 8, 9, 4].map((pass, at) => {
     return { at, clock: pass, values: { iteration: pass, loss: 1 / pass + at / 1000 } };

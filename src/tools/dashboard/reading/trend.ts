@@ -51,25 +51,34 @@ function estimateNoise(points: readonly Point[]): number {
 /** The points that a slope's noise is estimated from, at least. */
 const noiseWindow = 40;
 
-/** The slope at the end of a curve, and half the width of its interval. `window`: the points that it was fitted to. */
-function fitRecentSlope(points: readonly Point[]) {
-  const fit = (count: number) => {
-    const window = points.slice(-count);
-    const mean = window.reduce((sum, [x]) => sum + x, 0) / window.length;
-    const spread = Math.sqrt(window.reduce((sum, [x]) => sum + (x - mean) ** 2, 0));
-    const noise = estimateNoise(points.slice(-Math.max(count, noiseWindow)));
-    return { window, slope: fitSlope(window)[0], margin: (errorsMax * noise) / spread };
-  };
-  let best = fit(trendWindow);
+/** The slope of a curve's last `count` points, which are its `window`, and half the width of its interval. */
+function fitWindow(points: readonly Point[], count: number) {
+  const window = points.slice(-count);
+  const mean = window.reduce((sum, [x]) => sum + x, 0) / window.length;
+  const spread = Math.sqrt(window.reduce((sum, [x]) => sum + (x - mean) ** 2, 0));
+  const noise = estimateNoise(points.slice(-Math.max(count, noiseWindow)));
+  return { window, slope: fitSlope(window)[0], margin: (errorsMax * noise) / spread };
+}
+
+function fitLongestWindow(points: readonly Point[]) {
+  let best = fitWindow(points, trendWindow);
   let [low, high] = [best.slope - best.margin, best.slope + best.margin];
   for (let count = 2 * trendWindow; count <= points.length / 2; count *= 2) {
-    const longer = fit(count);
+    const longer = fitWindow(points, count);
     low = Math.max(low, longer.slope - longer.margin);
     high = Math.min(high, longer.slope + longer.margin);
     if (low > high) break;
     best = longer;
   }
   return best;
+}
+
+/** An outlier among the last points ends the doubling early. So the window from before them counts, if it is longer. */
+function fitRecentSlope(points: readonly Point[]) {
+  const recent = fitLongestWindow(points);
+  if (points.length < noiseWindow) return recent;
+  const { length } = fitLongestWindow(points.slice(0, -trendWindow)).window;
+  return length > recent.window.length ? fitWindow(points, length) : recent;
 }
 
 /** A restart repeats passes, and their new points replace the old ones. */
