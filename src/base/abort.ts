@@ -24,7 +24,7 @@ export function onAbort(signal: AbortSignal | undefined, listener: () => void): 
   if (!signal || signal.aborted) return () => undefined;
   const listeners = listenersBySignal.get(signal) ?? new Set();
   listenersBySignal.set(signal, listeners.add(listener));
-  if (listeners.size === 1) signal.addEventListener('abort', notifyListeners);
+  if (listeners.size === 1) signal.addEventListener('abort', notifyListeners, { once: true });
   return () => {
     listeners.delete(listener);
     if (listeners.size === 0) signal.removeEventListener('abort', notifyListeners);

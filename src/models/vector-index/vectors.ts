@@ -16,7 +16,7 @@ import { Upkeep } from './upkeep.ts';
 export type Batch = {
   readonly ids: readonly Id[];
   readonly values: Float32Array;
-  readonly norms: readonly number[];
+  readonly norms: readonly number[] | Float64Array;
 };
 
 /** The slots of a batch's vectors, and those of them that become nodes. */

@@ -1,4 +1,5 @@
 // VectorIndex against a Map, and its contracts: errors, overlapping calls, threads and files.
+import { getEventListeners } from 'node:events';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -305,6 +306,29 @@ test('VectorIndex: an abort leaves a sound index, as does a filter that throws o
   await Promise.all(inner);
   await index.upsert(upTo(2000), vectors);
   assert.is((await index.search(centres[0]!, Infinity)).length, 2000);
+});
+
+test('VectorIndex: a call that is aborted while it waits leaves no listener', async () => {
+  const [index, stop] = [new VectorIndex<number>({ m: 4, threads: 1 }), new AbortController()];
+  const first = index.upsert(upTo(2000), upTo(2000).map(drawNear));
+  const failure = readFailure(index.delete(1, { signal: stop.signal }));
+  stop.abort();
+  assert.match(await failure, /ERR_ABORTED/);
+  assert.equal(getEventListeners(stop.signal, 'abort'), []);
+  await first;
+});
+
+test('VectorIndex: of the vectors of one id in a call, the last counts', async () => {
+  const index = new VectorIndex<number>({ m: 4, threads: 1 });
+  await index.upsert(
+    upTo(900).map((row) => row % 400),
+    upTo(900).map((row) => [row, 1]),
+  );
+  assert.equal(
+    upTo(400).map((id) => index.get(id)![0]),
+    upTo(400).map((id) => id + (id < 100 ? 800 : 400)),
+  );
+  assert.equal(await index.search([500, 1], 1), [{ id: 100, distance: 0 }]);
 });
 
 test('VectorIndex: its files keep the options, and nothing of a deleted vector', async () => {

@@ -1,9 +1,9 @@
 // Checks and copies the ids and vectors of a call to `VectorIndex`, before the call returns.
-import { listIndices } from '../../../base/lists.ts';
 import { readArrayTag } from '../../../base/built-ins.ts';
 import { configError, formatExcerpt, SystemError } from '../../../base/errors.ts';
 import { freeBuffer } from '../../../base/free.ts';
-import { createPrng, shuffle } from '../../../base/prng.ts';
+import { createPrng } from '../../../base/prng.ts';
+import { cellCost, forEachInSteps, mapInSteps, type Steps } from '../../../base/steps.ts';
 import type { Id } from '../../../models/factors/mf/ids.ts';
 import { batchNodes, type IndexSettings } from '../../../models/vector-index/storage.ts';
 import type { Batch } from '../../../models/vector-index/vectors.ts';
@@ -22,7 +22,7 @@ export const areMany = (ids: unknown): ids is Iterable<unknown> =>
 
 /** @throws ERR_CONFIG */
 export function readIds(given: unknown): Id[] {
-  return Array.from(areMany(given) ? given : [given], (id, i) => {
+  return (areMany(given) ? [...given] : [given]).map((id, i) => {
     if (typeof id === 'string') return id;
     // Adding 0 turns −0 into 0, as a Map does.
     if (Number.isFinite(id)) return (id as number) + 0;
@@ -52,21 +52,29 @@ function requireList(id: Id | undefined, vector: unknown): ArrayLike<unknown> {
   return refuse(id, `must be an array or a typed array of numbers, got ${formatExcerpt(vector)}`);
 }
 
-type Place = { readonly id: Id | undefined; readonly metric: Metric };
+/** `at`: the position in `values`. */
+type Place = {
+  readonly values: Float32Array;
+  at: number;
+  readonly dimensions: number;
+  id: Id | undefined;
+  readonly metric: Metric;
+};
 
-/** Fills `into` with the values from `first` on, and returns their norm. @throws ERR_DATA */
-function copyVector(from: ArrayLike<unknown>, first: number, into: Float32Array, place: Place) {
+/** Copies the values from `first` on, and returns their norm. @throws ERR_DATA */
+function copyVector(from: ArrayLike<unknown>, first: number, place: Place): number {
+  const { values, at, dimensions, id, metric } = place;
   let squares = 0;
-  for (let j = 0; j < into.length; j++) {
+  for (let j = 0; j < dimensions; j++) {
     const value = from[first + j];
     const rounded = typeof value === 'number' ? Math.fround(value) : NaN;
-    into[j] = rounded;
+    values[at + j] = rounded;
     squares += rounded * rounded;
   }
-  const [norm, { id, metric }] = [Math.sqrt(squares), place];
+  const norm = Math.sqrt(squares);
   const [min, max] = normLimits[metric === 'cosine' ? metric : 'other'];
   if (norm === 0 || (norm >= min && norm <= max)) return norm;
-  const j = into.findIndex((value) => !Number.isFinite(value));
+  const j = values.subarray(at, at + dimensions).findIndex((value) => !Number.isFinite(value));
   const rule = 'must have only numbers that are finite as 32-bit floats';
   if (j >= 0) refuse(id, `${rule}, got ${formatExcerpt(from[first + j])} at position ${j}`);
   const range = `must have a norm from ${min} to ${max}, got ${norm.toPrecision(2)}`;
@@ -77,7 +85,8 @@ function copyVector(from: ArrayLike<unknown>, first: number, into: Float32Array,
 export function captureQuery(query: unknown, metric: Metric): Omit<Batch, 'ids'> {
   const list = requireList(undefined, query);
   const values = new Float32Array(list.length);
-  return { values, norms: [copyVector(list, 0, values, { id: undefined, metric })] };
+  const place = { values, at: 0, dimensions: list.length, id: undefined, metric };
+  return { values, norms: [copyVector(list, 0, place)] };
 }
 
 /** Returns the length of the first vector, and a function for where a row's values are. */
@@ -94,56 +103,78 @@ function openRows(ids: readonly Id[], vectors: unknown, known: number | undefine
     const [{ data }, [, dimensions]] = [vectors, vectors.shape];
     if (!Number.isInteger(dimensions) || dimensions < 1 || data.length !== rows * dimensions)
       throw configError(`shape must fit the ${data.length} values of data`, vectors.shape);
-    return { dimensions, locate: (row: number) => [data, row * dimensions] as const };
+    return { dimensions, locate: (row: number) => ({ list: data, first: row * dimensions }) };
   }
   const dimensions = known ?? (rows === 0 ? 1 : requireList(ids[0], vectors[0]).length);
   const locate = (row: number) => {
     const list = requireList(ids[row], vectors[row]);
     requireDimensions(ids[row], list.length, dimensions);
-    return [list, 0] as const;
+    return { list, first: 0 };
   };
   return { dimensions, locate };
 }
 
-export type CapturedVectors = { readonly dimensions: number; readonly blocks: readonly Batch[] };
+/** The vectors of a call, in its order. All blocks but the last have `blockRows` of them. */
+export type CapturedVectors = {
+  readonly ids: Id[];
+  readonly norms: Float64Array;
+  readonly dimensions: number;
+  readonly blockRows: number;
+  readonly blocks: readonly Float32Array[];
+};
 
 type Target = { readonly metric: Metric; readonly dimensions: number | undefined };
 
-/**
- * Of an id's vectors, the last one counts. The order is random, because sorted vectors would give a worse graph.
- * @throws ERR_CONFIG; ERR_DATA for the first invalid vector
- */
-export function captureVectors(
-  ids: readonly Id[],
-  vectors: unknown,
-  target: Target,
-): CapturedVectors {
+/** This blocks the event loop, so it only checks and copies. @throws ERR_CONFIG; ERR_DATA for the first invalid vector */
+export function captureVectors(ids: Id[], vectors: unknown, target: Target): CapturedVectors {
   const [{ dimensions, locate }, { metric }] = [openRows(ids, vectors, target.dimensions), target];
+  const blockRows = batchNodes * Math.ceil(blockValues / (batchNodes * dimensions));
+  const [norms, blocks] = [new Float64Array(ids.length), [] as Float32Array[]];
+  for (let start = 0; start < ids.length; start += blockRows) {
+    const end = Math.min(ids.length, start + blockRows);
+    const values = new Float32Array((end - start) * dimensions);
+    const place: Place = { values, at: 0, dimensions, id: undefined, metric };
+    for (let row = start; row < end; row++, place.at += dimensions) {
+      const { list, first } = locate(row);
+      place.id = ids[row];
+      norms[row] = copyVector(list, first, place);
+    }
+    blocks.push(values);
+  }
+  return { ids, norms, dimensions, blockRows, blocks };
+}
+
+/** Keeps the last vector of each id, and shuffles these in place: sorted vectors would give a worse graph. */
+export function* shuffleVectors(captured: CapturedVectors): Steps<Batch[]> {
+  const { ids, norms, dimensions, blockRows, blocks } = captured;
   const lastRows = new Map<Id, number>();
-  ids.forEach((id, row) => lastRows.set(id, row));
-  const places = listIndices(lastRows.size);
-  shuffle(createPrng(1), places);
-  const size = batchNodes * Math.ceil(blockValues / (batchNodes * dimensions));
-  const blocks = Array.from({ length: Math.ceil(places.length / size) }, (_, i) => {
-    const length = Math.min(size, places.length - i * size);
-    const values = new Float32Array(length * dimensions);
-    return { ids: new Array<Id>(length), values, norms: new Array<number>(length) };
+  yield* forEachInSteps(ids.length, 2 * cellCost, (row) => lastRows.set(ids[row]!, row));
+  const view = (row: number) => {
+    const first = (row % blockRows) * dimensions;
+    return blocks[Math.floor(row / blockRows)]!.subarray(first, first + dimensions);
+  };
+  const [prng, held] = [createPrng(1), new Float32Array(dimensions)];
+  let count = 0;
+  yield* forEachInSteps(ids.length, 8 * cellCost + dimensions, (row) => {
+    const [id, norm] = [ids[row]!, norms[row]!];
+    if (lastRows.get(id) !== row) return;
+    const place = prng.below(count + 1);
+    held.set(view(row));
+    view(count).set(view(place));
+    view(place).set(held);
+    [ids[count], norms[count]] = [ids[place]!, norms[place]!];
+    [ids[place], norms[place]] = [id, norm];
+    count += 1;
   });
-  let next = 0;
-  ids.forEach((id, row) => {
-    const [list, first] = locate(row);
-    if (lastRows.get(id) !== row)
-      return void copyVector(list, first, new Float32Array(dimensions), { id, metric });
-    const place = places[next++]!;
-    const [block, i] = [blocks[Math.floor(place / size)]!, place % size];
-    const into = block.values.subarray(i * dimensions, (i + 1) * dimensions);
-    [block.ids[i], block.norms[i]] = [id, copyVector(list, first, into, { id, metric })];
+  return yield* mapInSteps(Math.ceil(count / blockRows), blockRows, (i) => {
+    const [first, last] = [i * blockRows, Math.min(count, (i + 1) * blockRows)];
+    const values = blocks[i]!.subarray(0, (last - first) * dimensions);
+    return { ids: ids.slice(first, last), norms: norms.subarray(first, last), values };
   });
-  return { dimensions, blocks };
 }
 
 /** Frees each block after its last batch, so that a large call does not hold its vectors twice. */
-export function* iterateBatches({ dimensions, blocks }: CapturedVectors): Generator<Batch> {
+export function* iterateBatches(blocks: readonly Batch[], dimensions: number): Generator<Batch> {
   for (const { ids, values, norms } of blocks) {
     for (let first = 0; first < ids.length; first += batchNodes) {
       const last = first + batchNodes;

@@ -17,7 +17,12 @@ import { Vectors, type Batch, type Placement } from '../../../models/vector-inde
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import { withReservedFolder } from '../../../models/store/model-folder.ts';
 import { addSignal, type AbortOptions } from '../options/abort-options.ts';
-import { iterateBatches, requireDimensions, type CapturedVectors } from './inputs.ts';
+import {
+  iterateBatches,
+  shuffleVectors,
+  requireDimensions,
+  type CapturedVectors,
+} from './inputs.ts';
 import { createTurns } from './turns.ts';
 
 declare const PERPETUUM_VERSION: string;
@@ -66,14 +71,15 @@ export class SharedIndex {
 
   upsert(captured: CapturedVectors, call: Call): Promise<void> {
     return this.#takeCallTurn(async () => {
-      const [{ dimensions, blocks }, { signal }] = [captured, call];
-      if (blocks.length === 0) return;
+      const [{ dimensions, ids }, { signal }] = [captured, call];
+      if (ids.length === 0) return;
       if (this.vectors === undefined) await findPackageFiles();
       const vectors = this.vectors ?? new Vectors(new Storage(this.settings, dimensions));
-      requireDimensions(blocks[0]!.ids[0], dimensions, vectors.storage.dimensions);
-      await this.#reserve(vectors, captured, signal);
+      requireDimensions(ids[0], dimensions, vectors.storage.dimensions);
+      const blocks = await runCooperatively(shuffleVectors(captured), signal);
+      await this.#reserve(vectors, blocks, signal);
       const { storage, upkeep } = vectors;
-      for (const batch of iterateBatches(captured)) {
+      for (const batch of iterateBatches(blocks, dimensions)) {
         if (storage.count - storage.free.length + batch.ids.length > storage.maxSlots)
           await this.#changeInSteps(upkeep.sweep('all'), signal);
         await this.#insert(vectors, batch, call);
@@ -84,7 +90,7 @@ export class SharedIndex {
   }
 
   /** @throws ERR_LIMIT, before anything has changed */
-  async #reserve({ storage, slots }: Vectors, { blocks }: CapturedVectors, signal?: AbortSignal) {
+  async #reserve({ storage, slots }: Vectors, blocks: readonly Batch[], signal?: AbortSignal) {
     let size = slots.size;
     for (const { ids } of blocks) {
       const count = forEachInSteps(ids.length, cellCost, (i) => slots.has(ids[i]!) || size++);
