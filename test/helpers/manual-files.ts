@@ -146,6 +146,7 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
   'examples/data/customers-later.csv': plainExample('customers-later.csv'),
   'examples/data/digits.csv.gz': gzipSync(digits),
   'examples/data/sotu.tsv.gz': gzipSync(example('sotu.tsv.gz')),
+  'examples/13-lasso.ts': readFileSync(join(packageFolder, 'examples/13-lasso.ts')),
   'examples/svm.kernel.ts': readFileSync(join(packageFolder, 'examples/svm.kernel.ts')),
   'fm.kernel.wasm': readFileSync(join(packageFolder, 'build/wasm/fm.kernel.wasm')),
   'svm.kernel.wasm': readFileSync(join(packageFolder, 'build/wasm/svm.kernel.wasm')),

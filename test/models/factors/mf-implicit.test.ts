@@ -1,6 +1,7 @@
 // mf of implicit feedback against the dense form in float64, and the recommendations for its users.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { sumBy, upTo } from '../../../src/base/lists.ts';
 import { rankedUserLimit } from '../../../src/models/factors/mf/test-users.ts';
 import type { TrainedModel } from '../../../src/models/core/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
@@ -47,10 +48,13 @@ longTest(
           const popular = ['popularNdcg10', 'popularPrecision10', 'popularRecall10'];
           const shown = (list: readonly string[]) => list.map((name) => metrics[name]!.toFixed(9));
           const liked = filterLiked(held, implicit ? 1e-9 : meanRating(train));
-          const score = (user: number, item: number) =>
-            predicted({ ...factors, ...judged, mean: 0 }, user, item);
-          assert.equal(shown(names), offered(known, { train, liked, score }));
           const ratings = (_: number, item: number) => train.filter(([, i]) => i === item).length;
+          // A new user is an average one.
+          const score = (user: number, item: number): number =>
+            user < 0
+              ? sumBy(upTo(known.users), (other) => score(other, item))
+              : predicted({ ...factors, ...judged, mean: 0 }, user, item);
+          assert.equal(shown(names), offered(known, { train, liked, score }));
           assert.equal(shown(popular), offered(known, { train, liked, score: ratings }));
           if (implicit) assert.ok(metrics['recall10']! > 0.95, `${metrics['recall10']}`);
           assert.is('rmse' in metrics, !implicit);
@@ -113,22 +117,28 @@ test('mf --implicit: the default rank is low for few items, and a warm start kee
 
 /** The factors that rank, where they are not those of ratings. */
 function readChoiceFactors(host: Host, trained: TrainedModel): Partial<Factors> {
-  const choices = trained.facts['choices'] as { readonly rank: number } | undefined;
+  const choices = trained.facts['choices'] as { readonly nComponents: number } | undefined;
   if (choices === undefined) return {};
   const [users, items] = ['userChoices', 'itemChoices'].map((name) =>
     readTensor(host, { trained }, name),
   );
   const none = new Float32Array(0);
-  return { rank: choices.rank, users: users!, items: items!, userBias: none, itemBias: none };
+  return {
+    rank: choices.nComponents,
+    users: users!,
+    items: items!,
+    userBias: none,
+    itemBias: none,
+  };
 }
 
 const meanRating = (ratings: readonly Triple[]) =>
   ratings.reduce((sum, [, , rating]) => sum + rating, 0) / ratings.length;
 
 const filterLiked = (held: readonly Triple[], least: number) =>
-  held.filter(([, item, rating]) => item >= 0 && rating >= least);
+  held.filter(([, , rating]) => rating >= least);
 
-/** NDCG, precision and recall of the first ten, computed independently. */
+/** NDCG, precision and recall of the first ten, computed independently. User −1 and item −1 are new, and count too. */
 function offered(
   { users: count, items }: { readonly users: number; readonly items: number },
   {
@@ -143,7 +153,7 @@ function offered(
 ): string[] {
   const sums = [0, 0, 0];
   let users = 0;
-  for (let user = 0; user < count; user++) {
+  for (let user = -1; user < count; user++) {
     const had = new Set(train.filter(([u]) => u === user).map(([, item]) => item));
     const own = allLiked.filter(([u, item]) => u === user && !had.has(item));
     const liked = new Set(own.map(([, item]) => item));
