@@ -82,11 +82,7 @@ async function startByAscent(
   const { data } = request;
   const problem = addMultipliers(session, data, posed);
   const { loss, lambda = 0 } = problem;
-  const {
-    bounds,
-    solved: _,
-    ...ascent
-  } = await solveDual(session, request, { ...problem, lambda, budget });
+  const { bounds, ...ascent } = await solveDual(session, request, { ...problem, lambda, budget });
   const { at, nIter, objective, gap } = ascent;
   if (ascent.converged || nIter >= problem.maxIter || (await hasEndedEarly(session))) {
     const weights = session.host.arena.f32.subarray(at / 4, at / 4 + data.columns);

@@ -85,8 +85,8 @@ export const solver = new Solver({
   name: 'dual-ascent',
   shape: (setup: Setup) => computeShape(setup),
   buffers: ({ problems }) => ({
-    /** Objective, gap, passes and errors; then each problem's lower bound; then whether it is solved. */
-    results: f64(4 + 2 * problems),
+    /** Objective, gap, passes and errors; then each problem's lower bound. */
+    results: f64(4 + problems),
   }),
   local({ d, outputs, width, length, slots, replicas }) {
     // The vectors of assembly/linear/consensus.ts

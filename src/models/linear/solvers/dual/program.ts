@@ -227,9 +227,8 @@ export const dualProgram = solver.program(['results'], function* (ctx) {
   }
   if (partitions === 1) ctx.shareArray(buffers.solution);
   const { objective, gap, iteration } = summarize(ctx, problems);
-  const solved = problems.map(({ status }) => Number(status === 'solved'));
-  const bounds = problems.map(({ dual }, k) =>
-    solved[k] || isBoundStrict(ctx) ? dual / shape.n : 0,
+  const bounds = problems.map(({ dual, status }) =>
+    status === 'solved' || isBoundStrict(ctx) ? dual / shape.n : 0,
   );
-  buffers.results.set([objective, gap, iteration, problems[0]!.wrong, ...bounds, ...solved]);
+  buffers.results.set([objective, gap, iteration, problems[0]!.wrong, ...bounds]);
 });

@@ -89,7 +89,7 @@ export async function solveDual(
   session: Session,
   request: SolverRequest,
   problem: Problem & { readonly budget: number },
-): Promise<Solution & { readonly bounds: readonly number[]; readonly solved: readonly boolean[] }> {
+): Promise<Solution & { readonly bounds: readonly number[] }> {
   const { host, world } = session;
   const { arena, threads } = host;
   const {
@@ -124,8 +124,7 @@ export async function solveDual(
     ? withShuffledRows({ arena, world, data, randomState }, train)
     : train(data));
   const { results, solution } = result.buffers;
-  const [objective = 0, gap = 0, nIter = 0, wrong = 0, ...rest] = results;
-  const [bounds, solved] = [rest.slice(0, problems), rest.slice(problems).map(Boolean)];
+  const [objective = 0, gap = 0, nIter = 0, wrong = 0, ...bounds] = results;
   arena.release(mark);
   const [from, bytes] = [solution.byteOffset, (data.columns + 1) * outputs * 4];
   const at = arena.allocate(bytes);
@@ -139,6 +138,5 @@ export async function solveDual(
     wrong,
     converged: gap <= problem.tol,
     bounds,
-    solved,
   };
 }
