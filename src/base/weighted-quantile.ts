@@ -1,5 +1,6 @@
 // Order statistics of weighted values. A value of weight 2 counts like two values, and one of weight 0 not at all.
-import { runToCompletion, sortInSteps, cellCost, forEachInSteps, type Steps } from './steps.ts';
+import { runToCompletion, cellCost, forEachInSteps, type Steps } from './steps.ts';
+import { sortInSteps } from './sort-in-steps.ts';
 import { lowerBound } from './lists.ts';
 
 /** The sorted values, as if each were repeated by its weight. */

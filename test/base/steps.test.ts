@@ -2,7 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { sortInSteps } from '../../src/base/steps.ts';
+import { sortInSteps } from '../../src/base/sort-in-steps.ts';
+import { runToCompletion } from '../../src/base/steps.ts';
 
 test('sortInSteps matches the built-in sort and yields regularly', () => {
   const prng = createPrng(1);
@@ -20,6 +21,20 @@ test('sortInSteps matches the built-in sort and yields regularly', () => {
       `${length} values`,
     );
   }
+});
+
+test('sortInSteps: orders any bits like the built-in sort, also in a part of a buffer', () => {
+  const prng = createPrng(4);
+  const words = Uint32Array.from({ length: 60_002 }, () => prng.below(2 ** 16) * 65_537);
+  const values = new Float64Array(words.buffer).subarray(1);
+  values.set([0, -0, Infinity, -Infinity, 5e-324, -5e-324]);
+  const expected = values.toSorted();
+  assert.ok(expected.filter(Number.isNaN).length > 5);
+  runToCompletion(sortInSteps(values));
+  assert.is(
+    values.findIndex((value, i) => !Object.is(value, expected[i])),
+    -1,
+  );
 });
 
 test.run();

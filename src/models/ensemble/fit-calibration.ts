@@ -3,7 +3,8 @@
 //   sigmoid    Platt 1999, "Probabilistic outputs for support vector machines": logistic regression on smoothed labels
 //   isotonic   Zadrozny and Elkan 2002, "Transforming classifier scores into accurate multiclass probability estimates"
 import { upTo } from '../../base/lists.ts';
-import { cellCost, forEachInSteps, sortListInSteps, type Steps } from '../../base/steps.ts';
+import { cellCost, forEachInSteps, type Steps } from '../../base/steps.ts';
+import { sortListInSteps } from '../../base/sort-in-steps.ts';
 import {
   hasOutput,
   isEnsemble,

@@ -8,7 +8,8 @@
 import { singleHostPeers, type Peers } from '../splits/peers.ts';
 import { reduceSum } from './reduce-sums.ts';
 import { sortScoreLists } from './sample-sort.ts';
-import { forEachRange, sortInSteps, type Steps, cellCost } from '../../base/steps.ts';
+import { forEachRange, type Steps, cellCost } from '../../base/steps.ts';
+import { sortInSteps } from '../../base/sort-in-steps.ts';
 import { addExactly, type ExactSum } from '../../base/exact-sum.ts';
 import { countIndependentRows, type RowGroups } from './group-margins.ts';
 import { meanMargin } from './margins.ts';

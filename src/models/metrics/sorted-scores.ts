@@ -1,6 +1,7 @@
 // Sorted scores with their cumulative weights, from which ranking metrics and weighted quantiles are computed.
 import { lowerBound } from '../../base/lists.ts';
-import { forEachRange, sortInSteps, type Steps } from '../../base/steps.ts';
+import { forEachRange, type Steps } from '../../base/steps.ts';
+import { sortInSteps } from '../../base/sort-in-steps.ts';
 import { addExactly, roundSum, type ExactSum } from '../../base/exact-sum.ts';
 
 /** Functions that take such a list may sort `scores` in place. */

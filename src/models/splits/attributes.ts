@@ -1,5 +1,6 @@
 // What the splitter knows about rows, and what it returns.
 import { isFloat32Array, isInt32Array } from '../../base/built-ins.ts';
+import { listIndices } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
 import { singleHostPeers, type Peers } from './peers.ts';
 import {
@@ -74,14 +75,15 @@ export function selectAttributes(
   };
 }
 
+/** Those of the listed rows, or of the first so many, that pass a test. */
 export function* filterRowsInSteps(
-  rows: number,
+  rows: Int32Array | number,
   holds: (row: number) => boolean,
 ): Steps<Int32Array> {
-  const matches = new Int32Array(rows);
+  const matches = typeof rows === 'number' ? listIndices(rows) : rows.slice();
   let count = 0;
-  yield* forEachRange(rows, cellCost, (first, last) => {
-    for (let row = first; row < last; row++) if (holds(row)) matches[count++] = row;
+  yield* forEachRange(matches.length, cellCost, (first, last) => {
+    for (let at = first; at < last; at++) if (holds(matches[at]!)) matches[count++] = matches[at]!;
   });
   return matches.slice(0, count);
 }

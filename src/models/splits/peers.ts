@@ -6,7 +6,8 @@
 import { sumBy, upTo } from '../../base/lists.ts';
 import { mix } from '../../base/mix.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
-import { sortListInSteps, type Steps } from '../../base/steps.ts';
+import { type Steps } from '../../base/steps.ts';
+import { sortListInSteps } from '../../base/sort-in-steps.ts';
 
 export type Peers = {
   readonly hosts: number;

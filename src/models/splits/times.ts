@@ -2,7 +2,8 @@
 import { concatArrays } from '../../base/concat.ts';
 import { SystemError, configError } from '../../base/errors.ts';
 import { lowerBound, sumBy } from '../../base/lists.ts';
-import { sortInSteps, type Steps, cellCost, forEachInSteps } from '../../base/steps.ts';
+import { type Steps, cellCost, forEachInSteps } from '../../base/steps.ts';
+import { sortInSteps } from '../../base/sort-in-steps.ts';
 import { findShard, type RowAttributes, type Split, filterRowsInSteps } from './attributes.ts';
 import { cutBuckets, lookUp, mergeOnOwners, numberItems, sortOverHosts } from './peers.ts';
 import type { Peers } from './peers.ts';

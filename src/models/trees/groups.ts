@@ -13,7 +13,8 @@ import { lowerBound, sumBy } from '../../base/lists.ts';
 import { shiftSeed } from '../../base/mix.ts';
 import { rankWorkBytes } from '../../engine/memory/bindings/trees/rank.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
-import { cellCost, forEachInSteps, sortInSteps } from '../../base/steps.ts';
+import { cellCost, forEachInSteps } from '../../base/steps.ts';
+import { sortInSteps } from '../../base/sort-in-steps.ts';
 
 /** The groups of this host, with its rows counted from 0. */
 export type Groups = {

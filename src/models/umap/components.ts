@@ -1,6 +1,7 @@
 // The connected components of UMAP's graph, and the part of the initial embedding that each gets.
 import { sumBy } from '../../base/lists.ts';
-import { sortListInSteps, type Steps } from '../../base/steps.ts';
+import { type Steps } from '../../base/steps.ts';
+import { sortListInSteps } from '../../base/sort-in-steps.ts';
 import { allocateCleared } from '../../engine/memory/arena.ts';
 import { umap_visit } from '../../engine/memory/bindings/models/umap-graph.ts';
 import type { KernelContext } from '../../engine/dataset/rows/row-index.ts';

@@ -2,7 +2,8 @@
 import { throwConfigError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { cellCost, forEachInSteps, mapInSteps, sortListInSteps } from '../../../base/steps.ts';
+import { cellCost, forEachInSteps, mapInSteps } from '../../../base/steps.ts';
+import { sortListInSteps } from '../../../base/sort-in-steps.ts';
 import { joinColumns } from './ensemble-model.ts';
 import { computeOutputColumns, type MemberOutput } from './member-outputs.ts';
 import type { HeldOutFold, PredictMember } from './training.ts';

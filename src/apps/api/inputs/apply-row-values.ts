@@ -12,7 +12,8 @@ import { takeRowValues, type RowValues } from './row-values.ts';
 import { clearWeightColumn } from '../../../engine/dataset/rows/columns.ts';
 import type { Session } from '../../../models/core/model.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { sortInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { sortInSteps } from '../../../base/sort-in-steps.ts';
 import { listedExposure } from '../../../engine/dataset/dataset.ts';
 
 /** Splits need only the order of the times. Their ranks keep it in single precision. */

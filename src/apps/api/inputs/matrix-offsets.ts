@@ -1,5 +1,4 @@
 // Fits the column offsets (src/data/offsets) of the matrices that callers pass.
-import { listIndices } from '../../../base/lists.ts';
 import { forEachRange, type Steps } from '../../../base/steps.ts';
 import {
   chooseFarRange,
@@ -11,6 +10,7 @@ import {
   type Interval,
   type OffsetRules,
 } from '../../../data/offsets/fit.ts';
+import { filterRowsInSteps } from '../../../models/splits/attributes.ts';
 import { listRowColumnNames, type SamplesOptions } from '../../../data/load/sample-options.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
 import { type ColumnOffset } from '../../../engine/dataset/dataset.ts';
@@ -53,17 +53,6 @@ function* findFarRange(
   });
 }
 
-/** Those of the listed rows, or of the first so many, that pass a test. */
-function* selectRows(rows: Int32Array | number, test: (row: number) => boolean): Steps<Int32Array> {
-  const selected = typeof rows === 'number' ? listIndices(rows) : rows.slice();
-  let count = 0;
-  yield* forEachRange(selected.length, 4, (first, last) => {
-    for (let at = first; at < last; at++)
-      if (test(selected[at]!)) selected[count++] = selected[at]!;
-  });
-  return selected.subarray(0, count);
-}
-
 /** The offsets to subtract from X: those of the model, or new ones for a training set. Only rows that training uses count. */
 export function* chooseOffsets(
   X: Numbers,
@@ -86,7 +75,7 @@ export function* chooseOffsets(
   const hasWeight = (row: number) => (weights?.[row] ?? readCell(row, weightColumn)) !== 0;
   const kept =
     weights?.includes(0) === true || weightColumn >= 0
-      ? yield* selectRows(labelled ?? countMatrixRows(X), hasWeight)
+      ? yield* filterRowsInSteps(labelled ?? countMatrixRows(X), hasWeight)
       : labelled;
   const rows = kept?.length ?? countMatrixRows(X);
   if (rows === 0) return { offsets, warnings };

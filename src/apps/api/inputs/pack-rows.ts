@@ -9,21 +9,34 @@ const createLike = (values: Float64Array, length: number) =>
 /** Creating a view takes about as long as copying this many single values. */
 const viewCost = 64;
 
+type Selection = {
+  readonly from: Float64Array;
+  readonly to: Float64Array;
+  readonly rows: Int32Array;
+  readonly width: number;
+};
+
+/** Consecutive rows, as folds have, are copied at once. */
+function copyRows({ from, to, rows, width }: Selection, first: number, last: number) {
+  for (let i = first, end = first; i < last; i = end) {
+    const row = rows[i]!;
+    while (end < last && rows[end] === row + end - i) end++;
+    const start = row * width;
+    const count = (end - i) * width;
+    if (count >= viewCost) to.set(from.subarray(start, start + count), i * width);
+    else for (let j = 0, at = i * width; j < count; j++) to[at + j] = from[start + j]!;
+  }
+}
+
 /** `width`: values per row. */
 export function* takeValues(
   values: Float64Array,
   rows: Int32Array,
   width = 1,
 ): Steps<Float64Array> {
-  const taken = createLike(values, rows.length * width);
-  yield* forEachRange(rows.length, width, (first, last) => {
-    for (let i = first; i < last; i++) {
-      const from = rows[i]! * width;
-      if (width >= viewCost) taken.set(values.subarray(from, from + width), i * width);
-      else for (let j = 0; j < width; j++) taken[i * width + j] = values[from + j]!;
-    }
-  });
-  return taken;
+  const selection = { from: values, to: createLike(values, rows.length * width), rows, width };
+  yield* forEachRange(rows.length, width, (first, last) => copyRows(selection, first, last));
+  return selection.to;
 }
 
 /** Undefined if `rowStart` is invalid. */

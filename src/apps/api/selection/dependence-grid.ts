@@ -13,7 +13,8 @@ import { checkCount } from '../fitted/explain-request.ts';
 import { findFitted, type Fitted } from '../fitted/fitted.ts';
 import { isMissing } from '../inputs/labels.ts';
 import { fittedSteps, PipelineModel } from '../pipelines/pipeline-model.ts';
-import { sortInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { sortInSteps } from '../../../base/sort-in-steps.ts';
 
 export type GridValue = number | string | boolean | Date;
 

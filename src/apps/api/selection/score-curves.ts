@@ -1,7 +1,7 @@
 // Cross-validated scores as a function of the number of training rows, or of one hyperparameter.
 import { configError, SystemError } from '../../../base/errors.ts';
-import { minBy } from '../../../base/lists.ts';
-import { createPrng, resumePrng, shuffle, type PrngState } from '../../../base/prng.ts';
+import { listIndices, minBy } from '../../../base/lists.ts';
+import { createPrng, resumePrng, shuffle, type Prng, type PrngState } from '../../../base/prng.ts';
 import { snapshotEstimator } from '../estimators/estimator-info.ts';
 import { captureRowOptions } from '../inputs/capture-input.ts';
 import type { LabelList } from '../inputs/labels.ts';
@@ -12,14 +12,8 @@ import { rejectUnknownOptions, warnOnce } from '../options/resolve-options.ts';
 import { scoreFolds, type CrossValScoreOptions } from './cross-validation.ts';
 import { createFolds, foldKeys, type AnyEstimator, type FittedBy } from './folds.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import {
-  runToCompletion,
-  cellCost,
-  forEachInSteps,
-  toSteps,
-  type Steps,
-} from '../../../base/steps.ts';
-import type { Split } from '../../../models/splits/attributes.ts';
+import { toSteps, type Steps } from '../../../base/steps.ts';
+import { rankClasses, type RowOrder, type Split } from '../../../models/splits/attributes.ts';
 import { toFoldSource } from './split-lists.ts';
 
 /** Options of `learningCurve`. */
@@ -108,25 +102,26 @@ function resolveSizes(sizes: readonly number[], rows: number): number[] {
   throw configError(`trainSizes must be fractions, or numbers of rows up to ${rows}`, sizes);
 }
 
-/** Moves the first row of each class to the front, so that every subset has every class. */
-function* putClassesFirst(
-  rows: Int32Array,
-  labels: ArrayLike<unknown> | undefined,
-): Steps<Int32Array> {
-  if (labels === undefined) return rows;
-  const firstByLabel = new Map<unknown, number>();
-  yield* forEachInSteps(rows.length, cellCost, (i) =>
-    firstByLabel.set(labels[rows.at(-1 - i)!], rows.at(-1 - i)!),
-  );
-  const [firsts, ordered] = [new Set(firstByLabel.values()), new Int32Array(rows.length)];
+type Classes = Pick<RowOrder, 'strata' | 'strataCount'>;
+
+/** `size` of the rows at random, but one of each class before any second one. A larger size only adds rows. */
+function drawRows(rows: Int32Array, size: number, prng: Prng, { strata, strataCount }: Classes) {
+  const order = shuffle(prng, listIndices(rows.length));
+  const [isDrawn, hasClass] = [new Uint8Array(rows.length), new Uint8Array(strataCount)];
   let count = 0;
-  for (const row of firsts) ordered[count++] = row;
-  yield* forEachInSteps(
-    rows.length,
-    cellCost,
-    (i) => firsts.has(rows[i]!) || (ordered[count++] = rows[i]!),
-  );
-  return ordered.subarray(0, count);
+  for (let i = 0; i < order.length && count < Math.min(size, strataCount); i++) {
+    const stratum = strata?.[rows[order[i]!]!] ?? 0;
+    if (hasClass[stratum]) continue;
+    hasClass[stratum] = isDrawn[order[i]!] = 1;
+    count += 1;
+  }
+  for (let i = 0; count < size; i++) {
+    count += 1 - isDrawn[order[i]!]!;
+    isDrawn[order[i]!] = 1;
+  }
+  const drawn = new Int32Array(size);
+  for (let i = 0, next = 0; next < size; i++) if (isDrawn[i]) drawn[next++] = rows[i]!;
+  return drawn;
 }
 
 /**
@@ -150,13 +145,13 @@ export async function learningCurve<Model>(
       lengths.push(shuffle(prng, train.slice()).length);
       yield;
     }
+    const classes = yield* rankClasses(classLabels, Infinity);
     trainSizes = resolveSizes(sizes, minBy(lengths, Number));
     return trainSizes.map((size) => ({
       subset: size < trainSizes.at(-1)! ? size : undefined,
       splits: folds.map((fold, i) => ({
         get train() {
-          const shuffled = shuffle(resumePrng(states[i]!), fold.train.slice());
-          return runToCompletion(putClassesFirst(shuffled, classLabels)).subarray(0, size).sort();
+          return drawRows(fold.train, size, resumePrng(states[i]!), classes);
         },
         holdout: fold.holdout,
       })),

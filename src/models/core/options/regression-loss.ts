@@ -6,7 +6,8 @@ import type { RegressionLoss } from '../../metrics/losses.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { choice, number, text } from './options.ts';
 import { readLabels } from '../prepare/read-labels.ts';
-import { sortInSteps, type Steps } from '../../../base/steps.ts';
+import { type Steps } from '../../../base/steps.ts';
+import { sortInSteps } from '../../../base/sort-in-steps.ts';
 
 export const lossOptions = {
   loss: choice('regression loss', [

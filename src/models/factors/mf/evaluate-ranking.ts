@@ -2,7 +2,8 @@
 import { allReduceSums, collective } from '../../../base/collective.ts';
 import { copyIndices, lowerBound } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { sortListInSteps, type Steps } from '../../../base/steps.ts';
+import { type Steps } from '../../../base/steps.ts';
+import { sortListInSteps } from '../../../base/sort-in-steps.ts';
 import { countRatings } from '../../../data/load-ratings.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import type { RankingRequest, Session, Tensor, TrainedModel } from '../../core/model.ts';
