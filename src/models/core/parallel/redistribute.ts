@@ -46,36 +46,42 @@ type Exchange = BlockStore & {
 /** A block, and the address at which its memory began on the sender. */
 type Header = { readonly block: SampleBlock | null; readonly mark: number };
 
-/** The messages that carry some rows. Their copy is contiguous in memory, so it travels as one array. */
-function packRows({ arena, data, numbers }: Exchange, rows: Int32Array) {
+/** The messages that carry a block of some rows. Their copy is contiguous in memory, so it travels as one array. */
+function packBlock({ arena, data }: Exchange, rows: Int32Array) {
   const mark = arena.mark();
   const block = rows.length === 0 ? null : takeSamples(arena, data, rows).blocks[0]!;
   const copy = arena.u8.slice(mark, arena.mark());
   arena.release(mark);
-  const picked = concatArrays(
-    numbers.map((all) => pickNumbers(all, rows)),
-    Float64Array,
-  );
   const header = new TextEncoder().encode(JSON.stringify({ block, mark } satisfies Header));
-  return { header, copy, values: new Uint8Array(picked.buffer) };
+  return { header, copy };
+}
+
+/** Sends each host a block of its rows. Returns the block of each sender, if it has one for this host. */
+async function sendBlocks(exchange: Exchange, lists: readonly Int32Array[]) {
+  const packed = lists.map((rows) => packBlock(exchange, rows));
+  const headers = await exchange.comm.allToAll(packed.map(({ header }) => header));
+  const copies = await exchange.comm.allToAll(packed.map(({ copy }) => copy));
+  return headers.map((header, from) => {
+    const { block, mark } = JSON.parse(new TextDecoder().decode(header)) as Header;
+    return block && storeBlock(exchange, copies[from]!, block, mark);
+  });
 }
 
 /** Sends each host its list of rows, and returns the batches that this host has received. */
-async function sendRows(exchange: Exchange, lists: readonly number[][]): Promise<Batch[]> {
+async function sendRows(exchange: Exchange, lists: readonly Int32Array[]): Promise<Batch[]> {
   const { comm, numbers } = exchange;
-  const packed = lists.map((rows) => packRows(exchange, Int32Array.from(rows)));
-  const send = (part: keyof (typeof packed)[0]) => comm.allToAll(packed.map((each) => each[part]));
-  const [headers, copies, values] = [
-    await send('header'),
-    await send('copy'),
-    await send('values'),
-  ];
-  return headers.flatMap((header, from) => {
-    const { block, mark } = JSON.parse(new TextDecoder().decode(header)) as Header;
+  // The blocks' messages are garbage before those of the numbers are made.
+  const blocks = await sendBlocks(exchange, lists);
+  const pack = (rows: Int32Array) => {
+    const picked = numbers.map((all) => pickNumbers(all, rows));
+    return new Uint8Array(concatArrays(picked, Float64Array).buffer);
+  };
+  const values = await comm.allToAll(lists.map(pack));
+  return blocks.flatMap((block, from) => {
     if (block === null) return [];
     const all = new Float64Array(new Uint8Array(values[from]!).buffer);
     return {
-      blocks: [storeBlock(exchange, copies[from]!, block, mark)],
+      blocks: [block],
       numbers: numbers.map((_, i) => all.subarray(i * block.rows, (i + 1) * block.rows)),
     };
   });
@@ -94,10 +100,14 @@ async function exchangeRows(exchange: Exchange, shards: readonly Range[], step: 
   await runCooperatively(listing, undefined);
   const leaving = rows.subarray(0, count);
   const maxRows = Math.max(...(await comm.allGather(leaving.length)));
+  const listByHost = (some: Int32Array) => {
+    const lists = shards.map((): number[] => []);
+    for (const row of some) lists[findHost(row)]!.push(row);
+    return lists.map((list) => Int32Array.from(list));
+  };
   const received: Batch[] = [];
   for (let from = 0; from < maxRows; from += step) {
-    const lists = shards.map((): number[] => []);
-    for (const row of leaving.slice(from, from + step)) lists[findHost(row)]!.push(row);
+    const lists = listByHost(leaving.subarray(from, from + step));
     received.push(...(await sendRows(exchange, lists)));
   }
   return { received, fileBytes: exchange.fileBytes };
