@@ -128,7 +128,8 @@ const exceptions: readonly Exception[] = [
   {
     jobs: 'medlda',
     reason: "rank 0 gathers that file too; only the other hosts' documents travel",
-    saveMessages: times(3),
+    // Five rounds, and two broadcasts: of the folder, and of the result.
+    saveMessages: times(2.5, 2),
     saveBytes: times(4.5),
   },
 ];
