@@ -43,7 +43,7 @@ function moveKeys({ from, to, half, shift, places }: Pass, first: number, last: 
 /** Sorts like `values.sort()`, in place, but in linear time. */
 export function* sortInSteps(values: Float64Array): Steps<Float64Array> {
   const { length, buffer, byteOffset } = values;
-  if (length <= digitMask) return yield* toSteps(values.sort());
+  if (length <= STEP_NUMBERS) return yield* toSteps(values.sort());
   const words = new Int32Array(buffer, byteOffset, 2 * length);
   yield* forEachRange(length, 1, (first, last) => encodeKeys(values, words, first, last));
   let [from, to]: [Int32Array, Int32Array] = [words, new Int32Array(2 * length)];

@@ -25,7 +25,7 @@ test('sortInSteps matches the built-in sort and yields regularly', () => {
 
 test('sortInSteps: orders any bits like the built-in sort, also in a part of a buffer', () => {
   const prng = createPrng(4);
-  const words = Uint32Array.from({ length: 60_002 }, () => prng.below(2 ** 16) * 65_537);
+  const words = Uint32Array.from({ length: 80_002 }, () => prng.below(2 ** 16) * 65_537);
   const values = new Float64Array(words.buffer).subarray(1);
   values.set([0, -0, Infinity, -Infinity, 5e-324, -5e-324]);
   const expected = values.toSorted();
