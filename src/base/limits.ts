@@ -434,8 +434,8 @@ export const limits = {
   /** Two workers share a step from `sharedStepNs` on, and more once they save as much. In a long run, two `workerStepNs` suffice for several. */
   sharedStepNs: 3_000_000,
   workerStepNs: 400_000,
-  /** Time that each further worker adds to a job: the main thread starts and ends them one after the other. */
-  workerSpawnNs: 5_000_000,
+  /** Time that each further worker adds to a job: the main thread starts it, sends it every run, and ends it. */
+  workerSpawnNs: 15_000_000,
   /**
    * A run of short steps gets extra workers only if they save at least this much time in total, since each worker must
    * first start and compile its code.
