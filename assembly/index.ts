@@ -6,7 +6,7 @@ export { dual_softmax_ascend, dual_crammer_ascend, dual_multiclass_measure, dual
 export { dual_scalar_ascend, dual_scalar_measure } from './dual/scalar';
 export { hnsw_hash, hnsw_equal, hnsw_chain } from './hnsw/copies';
 export { hnsw_link, hnsw_link_back } from './hnsw/insert';
-export { hnsw_begin, hnsw_walk, hnsw_scan, hnsw_finish } from './hnsw/query';
+export { hnsw_begin, hnsw_walk, hnsw_scan, hnsw_finish_farthest, hnsw_finish } from './hnsw/query';
 export { hnsw_repair } from './hnsw/repair';
 export { lda_count, lda_document_bytes, lda_place, lda_mh_bytes, lda_mh_place, lda_blocks, lda_rows, lda_starts, lda_list } from './lda/build';
 export { lda_documents, lda_words, lda_totals, lda_rises, lda_length_rises, lda_document_slopes, lda_word_slopes, lda_total_slopes, lda_alpha, lda_gain, lda_export_documents, lda_export_words } from './lda/likelihood';

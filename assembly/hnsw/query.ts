@@ -1,7 +1,7 @@
 // Answers the query of a search: by a walk of the graph, or by a scan. Either way the distances are exact.
 //
 //   hnsw_begin ─▶ hnsw_walk, again while it ASKS ─▶ hnsw_scan, if it GAVE_UP ─▶ hnsw_finish
-import { cellAt, distanceOf, keepSmallest, sortHeap, toKey } from './keys';
+import { cellAt, distanceOf, keepSmallest, replaceLargest, sortHeap, toKey } from './keys';
 import { measureKeys } from './measure';
 import { ALLOWED, SCAN_POINTS, Search } from './search';
 import { ARRIVED, descend, GAVE_UP, startWalk, walk } from './walk';
@@ -58,14 +58,22 @@ export function hnsw_scan(count: i32, points: usize, search: usize): void {
   }
 }
 
-/** Turns `found` into a list of entries {rank f32, point i32}, the nearest first. Returns their number. */
-export function hnsw_finish(search: usize): i32 {
+/** Moves up to `count` of the farthest keys of `found` behind its heap, as finished entries. Returns the number of keys left. */
+export function hnsw_finish_farthest(count: i32, search: usize): i32 {
   const s = changetype<Search>(search);
-  sortHeap(s.found, s.foundBytes);
-  for (let at = s.found, end = at + s.foundBytes; at < end; at += 8) {
-    const key = load<i64>(at);
+  for (; count > 0 && s.foundBytes > 0; count--) {
+    s.foundBytes -= 8;
+    const key = load<i64>(s.found), at = s.found + s.foundBytes;
+    if (s.foundBytes > 0) replaceLargest(s.found, s.foundBytes, load<i64>(at));
     store<f32>(at, distanceOf(key));
     store<i32>(at, <i32>key, 4);
   }
   return <i32>(s.foundBytes >> 3);
+}
+
+/** Turns `found` into a list of entries {rank f32, point i32}, the nearest first. Returns their number. */
+export function hnsw_finish(search: usize): i32 {
+  const count = <i32>(changetype<Search>(search).foundBytes >> 3);
+  hnsw_finish_farthest(count, search);
+  return count;
 }

@@ -23,6 +23,7 @@ export const kernelArguments = {
   hnsw_begin: ['search'],
   hnsw_walk: ['search'],
   hnsw_scan: ['count', 'points', 'search'],
+  hnsw_finish_farthest: ['count', 'search'],
   hnsw_finish: ['search'],
   hnsw_repair: ['point', 'search'],
   lda_count: ['first', 'last', 'rowStart', 'index', 'count', 'counts'],

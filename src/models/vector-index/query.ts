@@ -55,7 +55,11 @@ export function* findNearest({ storage, ids, slots }: Vectors, query: Query) {
     for (const slot of asked) u8[filter + slot] = UNASKED;
   }
   const [hits, found] = [[] as { id: Id; distance: number }[], search.get('found') / 4];
-  yield* forEachRange(kernels.hnsw_finish(search.at), 2 * cellCost, (first, last) => {
+  const length = search.get('foundBytes') / 8;
+  yield* forEachRange(length, 4 * cellCost, (first, last) =>
+    kernels.hnsw_finish_farthest(last - first, search.at),
+  );
+  yield* forEachRange(length, 2 * cellCost, (first, last) => {
     for (let at = found + 2 * first; at < found + 2 * last; at += 2)
       hits.push({ id: ids[i32[at + 1]!]!, distance: toDataDistance(f32[at]!, settings) });
   });

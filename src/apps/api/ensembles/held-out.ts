@@ -1,6 +1,5 @@
 // Collects the outputs of members for the rows that their models were not trained on.
 import { throwConfigError } from '../../../base/errors.ts';
-import { upTo } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, mapInSteps } from '../../../base/steps.ts';
 import { sortListInSteps } from '../../../base/sort-in-steps.ts';
@@ -51,13 +50,23 @@ export async function collectOutputs(
     });
     await runCooperatively(adding, signal);
   }
-  const sorting = sortListInSteps(upTo(rows.length), (a, b) => rows[a]! - rows[b]!);
-  const order = await runCooperatively(sorting, signal);
-  const ordering = mapInSteps(order.length, cellCost, (i) => columns[order[i]!]!);
+  const positions = await runCooperatively(
+    mapInSteps(rows.length, cellCost, (i) => i),
+    signal,
+  );
+  const order = await runCooperatively(
+    sortListInSteps(positions, (a, b) => rows[a]! - rows[b]!),
+    signal,
+  );
+  const reorder = <T>(list: readonly T[]) =>
+    runCooperatively(
+      mapInSteps(order.length, cellCost, (i) => list[order[i]!] as T),
+      signal,
+    );
   return {
-    rows: new Int32Array(order).map((i) => rows[i]!),
-    counts: order.map((i) => cases[i]),
-    columns: await runCooperatively(ordering, signal),
+    rows: new Int32Array(await reorder(rows)),
+    counts: await reorder(cases),
+    columns: await reorder(columns),
   };
 }
 

@@ -278,7 +278,9 @@ export function* createFolds(
   function* select(fold: number, side: keyof Split, source: RowMetadata, isPrivate = false) {
     // A split may compute its rows on demand.
     const indices = splits[fold]![side];
+    yield;
     const part = yield* selectPart({ X: features, y, metadata: source }, indices, isPrivate);
+    yield;
     if (isPrivate) yield* registerPart(part.X, indices);
     const sampleWeight = splits[fold]!.counts?.[side];
     return sampleWeight ? { ...part, metadata: { ...part.metadata, sampleWeight } } : part;

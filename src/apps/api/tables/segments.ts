@@ -27,8 +27,11 @@ export function takeSegments(segments: readonly Segment[], indices: Int32Array):
     while (indices[first]! >= start + segments[at]!.rows.length)
       start += segments[at++]!.rows.length;
     const { batch, rows } = segments[at]!;
-    while (indices[last]! >= start && indices[last]! < start + rows.length) last++;
-    taken.push({ batch, rows: indices.subarray(first, last).map((index) => rows[index - start]!) });
+    while (last < indices.length && indices[last]! >= start && indices[last]! < start + rows.length)
+      last++;
+    const own = new Int32Array(last - first);
+    for (let i = first; i < last; i++) own[i - first] = rows[indices[i]! - start]!;
+    taken.push({ batch, rows: own });
   }
   return taken;
 }

@@ -4,10 +4,9 @@
 //
 // Solvers that mask rows in place get the assignment of their host's rows as a table in the shared memory. Independent rows
 // need no table: a hash of the row number decides. Checkpoints depend on these hashes.
-import { upTo } from '../../../base/lists.ts';
 import { mix, shiftSeed } from '../../../base/mix.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { runToCompletion, type Steps } from '../../../base/steps.ts';
+import { mapInSteps, runToCompletion, type Steps } from '../../../base/steps.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { RowAttributes, Split } from '../../splits/attributes.ts';
@@ -72,24 +71,27 @@ const readClasses = (arena: Arena, data: Samples) =>
   data.classes.length > 0 ? readLabels(arena, data) : undefined;
 
 /** Splits rows of one host into `folds` folds, or once by `share`. */
-export function createInnerSplits(
+export function* createInnerSplitsInSteps(
   arena: Arena,
   data: Samples,
   options: { readonly randomState: number } & (
     | { readonly folds: number }
     | { readonly share: number }
   ),
-): readonly Split[] {
+): Steps<readonly Split[]> {
   const attributes = {
     rows: data.rows,
     labels: readClasses(arena, data),
-    ...findDependence(arena, data),
+    ...(yield* readDependence(singleHostPeers, arena, data)),
   };
-  if ('share' in options) return [splitAt(runToCompletion(markHoldout(attributes, options)), 1)];
+  if ('share' in options) return [splitAt(yield* markHoldout(attributes, options), 1)];
   const folds = Math.min(options.folds, attributes.units ?? Infinity);
-  const parts = runToCompletion(assignFolds(attributes, { ...options, folds }));
-  return upTo(folds).map((fold) => splitAt(parts, fold));
+  const parts = yield* assignFolds(attributes, { ...options, folds });
+  return yield* mapInSteps(folds, data.rows, (fold) => splitAt(parts, fold));
 }
+
+export const createInnerSplits = (...args: Parameters<typeof createInnerSplitsInSteps>) =>
+  runToCompletion(createInnerSplitsInSteps(...args));
 
 /** Runs `split` on the groups or times of all hosts, which must all call this. Undefined for independent rows. */
 function splitDependentRows<T>(

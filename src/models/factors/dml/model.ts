@@ -3,10 +3,9 @@
 //   objective   `formula` below
 //
 // L has `--n-components` rows. A warm start begins with the model's L.
-import { attempt } from '../../../base/attempt.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { muteSession } from '../../core/holdout/fold-model.ts';
-import { createInnerSplits } from '../../core/holdout/inner-splits.ts';
+import { createInnerSplitsInSteps } from '../../core/holdout/inner-splits.ts';
 import { countTrialFolds, trialShare } from '../../core/holdout/trial-folds.ts';
 import type { Split } from '../../splits/attributes.ts';
 import { throwConfigError } from '../../../base/errors.ts';
@@ -41,7 +40,7 @@ import { allocateDenseRows } from '../../explain/sample.ts';
 import { columnScales, computeMeanAndStdDev } from '../../core/parallel/moments.ts';
 import { computeNearestAccuracy } from '../../neighbours/tuning.ts';
 import { pickSampleRows } from '../../core/holdout/row-sample.ts';
-import { takeSamples } from '../../core/holdout/subset.ts';
+import { takeSamples, takeSamplesInSteps } from '../../core/holdout/subset.ts';
 import { project } from '../project.ts';
 import { resolveDirectionCount } from '../pca/directions.ts';
 import { lanczosProgram } from '../pca/lanczos/program.ts';
@@ -330,10 +329,10 @@ async function validateFold(
   fold: Split,
 ) {
   const { arena } = session.host;
-  const [train, holdout] = [fold.train, fold.holdout].map((rows) =>
-    takeSamples(arena, request.data, rows),
-  ) as [Samples, Samples];
-  if (!hasPairs(session, train)) return undefined;
+  const take = (rows: Int32Array) =>
+    runCooperatively(takeSamplesInSteps(arena, request.data, rows), session.signal);
+  const [train, holdout] = [await take(fold.train), await take(fold.holdout)];
+  if (!(await runCooperatively(hasPairs(session, train), session.signal))) return undefined;
   const pairs = Math.min(request.options.pairs, maxFoldPairsPerRow * train.rows);
   const { toModel, blend } = await learnMap(
     muteSession(session),
@@ -360,7 +359,8 @@ async function chooseBlend(session: Session, request: Request, settings: MapSett
   // Every host has all rows.
   const count = await countTrialFolds({ ...session, world: singleHostWorld(threads) }, request);
   const size = count > 1 ? { folds: 1 / trialShare } : { share: trialShare };
-  const folds = attempt(() => createInnerSplits(arena, data, { ...size, randomState }))?.slice(
+  const splitting = createInnerSplitsInSteps(arena, data, { ...size, randomState });
+  const folds = (await runCooperatively(splitting, undefined).catch(() => undefined))?.slice(
     0,
     count,
   );

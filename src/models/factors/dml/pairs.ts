@@ -27,15 +27,14 @@ export const asPairs = ({ byteOffset, length }: Int32Array): Pairs => ({
 const candidateCount = 20;
 
 /** Row numbers by label; rows without a label are left out. */
-function groupRowsByLabel({ host }: Session, data: Samples): number[][] {
+function* groupRowsByLabel({ host }: Session, data: Samples): Steps<number[][]> {
   const groups = data.classes.map((): number[] => []);
   let row = 0;
-  for (const { rows, target } of data.blocks) {
-    for (const label of host.arena.i32.subarray(target / 4, target / 4 + rows)) {
-      groups[label]?.push(row);
+  for (const { rows, target } of data.blocks)
+    yield* forEachInSteps(rows, cellCost, (i) => {
+      groups[host.arena.i32[target / 4 + i]!]?.push(row);
       row += 1;
-    }
-  }
+    });
   return groups.filter((group) => group.length > 0);
 }
 
@@ -43,8 +42,9 @@ const allowPairs = (groups: readonly number[][]) =>
   groups.length > 1 && groups.some((group) => group.length > 1);
 
 /** True if the labels allow pairs of both kinds. */
-export const hasPairs = (session: Session, data: Samples): boolean =>
-  allowPairs(groupRowsByLabel(session, data));
+export function* hasPairs(session: Session, data: Samples): Steps<boolean> {
+  return allowPairs(yield* groupRowsByLabel(session, data));
+}
 
 const pickRandom = (prng: Prng, rows: readonly number[]) => rows[prng.below(rows.length)]!;
 
@@ -60,8 +60,7 @@ export function* drawPairs(
   data: Samples,
   { count, randomState }: { readonly count: number; readonly randomState: number },
 ): Steps<{ readonly near: Pairs; readonly far: Pairs }> {
-  const groups = groupRowsByLabel(session, data);
-  yield;
+  const groups = yield* groupRowsByLabel(session, data);
   const multiRowGroups = groups.filter((group) => group.length > 1);
   if (!allowPairs(groups)) {
     const rule = 'dml needs pairs of rows from the same class and from different classes';
