@@ -86,6 +86,8 @@ function planMatrices(
     };
   // Tall data has few rows with curvature only under a margin loss.
   const smaller = rows <= columns ? rows : hasMargin(loss) ? columns : 0;
+  // The copy of the active rows has f32, so twice as many values take the memory of a Gram matrix.
+  const rowCells = data.storage === 'f32' && data.spill === undefined ? 2 * cells : cells;
   const hasLowRank =
     classes === 1 &&
     hasMargin(loss) &&
@@ -95,7 +97,7 @@ function planMatrices(
   return {
     lowRank: hasLowRank ? lowRankSize.rank : 0,
     maxFeatures: columns <= order ? columns : 0,
-    maxRows: classes === 1 && smaller * columns <= cells ? smaller : 0,
+    maxRows: classes === 1 && smaller * columns <= rowCells ? smaller : 0,
   };
 }
 
