@@ -232,8 +232,11 @@ export type FoldPart = RowSubset & { readonly metadata: RowMetadata };
 
 /** Copies some rows. `isPrivate`: no user's code gets them. */
 export function* selectPart({ X, y, metadata }: FoldPart, rows: Int32Array, isPrivate = false) {
+  // Listing a fold's rows takes a step, and so does selecting those of a table.
+  yield;
   const packed = isPrivate ? yield* selectPackedRows(X, y, rows) : undefined;
   const part = packed ?? (yield* selectRows(X, y, rows));
+  yield;
   if (isPrivate) markCaptured(part.X);
   return { ...part, metadata: yield* takeMetadata(metadata, rows) };
 }
@@ -278,9 +281,7 @@ export function* createFolds(
   function* select(fold: number, side: keyof Split, source: RowMetadata, isPrivate = false) {
     // A split may compute its rows on demand.
     const indices = splits[fold]![side];
-    yield;
     const part = yield* selectPart({ X: features, y, metadata: source }, indices, isPrivate);
-    yield;
     if (isPrivate) yield* registerPart(part.X, indices);
     const sampleWeight = splits[fold]!.counts?.[side];
     return sampleWeight ? { ...part, metadata: { ...part.metadata, sampleWeight } } : part;
