@@ -42,7 +42,7 @@ async function packKernels(code, omitted) {
   const needed = readSections(emptied).filter(({ id }) => id !== 0);
   const parts = needed.map(({ from, end: last }) => emptied.subarray(from, last));
   const stripped = Buffer.concat([emptied.subarray(0, 8), ...parts]);
-  return deflateRawSync(stripped, { level: 9, memLevel: 6 }).toString('base64');
+  return deflateRawSync(stripped, { level: 9, memLevel: 7 }).toString('base64');
 }
 
 /** esbuild: leaves a placeholder for `embedKernels`. */

@@ -84,7 +84,13 @@ async function bundleSingleFile(entry, options, omittedKernels = []) {
 /** Writes the library as one file, which imports nothing. Unlike the page, it reads no file formats. */
 export async function bundleTab(outdir) {
   const options = { format: 'esm', conditions: ['no-readers'] };
-  const readerKernels = ['parse_bags', 'parse_libsvm', 'parse_named_ratings', 'parse_ratings'];
+  const readerKernels = [
+    'pairs_route',
+    'parse_bags',
+    'parse_libsvm',
+    'parse_named_ratings',
+    'parse_ratings',
+  ];
   writeFileSync(join(outdir, 'tab.js'), await bundleSingleFile('index.ts', options, readerKernels));
 }
 
