@@ -84,7 +84,9 @@ test('status: threads of one host wait for the slow one, and clocks never go bac
 });
 
 test('status: a scheduled program on two hosts has a scheduler, on rank 0 alone', async () => {
-  const run = await watch(2, ['logistic', 'examples/data/a9a.gz', '--tol', '1e-9']);
+  // Without partitions, rank 0 would train alone when a busy machine makes the link seem slow.
+  const train = ['logistic', 'examples/data/a9a.gz', '--tol', '1e-9', '--partitions', '4'];
+  const run = await watch(2, train);
   const [first, second] = [findLastStatus(run, 0), findLastStatus(run, 1)];
   assert.ok(run.statuses.some(({ scheduler }) => scheduler !== undefined));
   assert.ok(run.statuses.every(({ rank, scheduler }) => rank === 0 || scheduler === undefined));
