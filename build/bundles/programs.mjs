@@ -30,7 +30,11 @@ async function writePrograms() {
   const entries = paths.flatMap((path, i) =>
     Object.entries(modules[`m${i}`])
       .filter(([, value]) => isProgram(value))
-      .map(([key, { name }]) => `  '${name}': async () => (await import('./${path}')).${key},`),
+      .map(([key, { name, needsThreads }]) => {
+        // Browsers have no threads, so their bundle does without such a program.
+        const specifier = needsThreads ? `#node-lazy/models/${path.slice(0, -3)}` : `./${path}`;
+        return `  '${name}': async () => (await import('${specifier}')).${key},`;
+      }),
   );
   const lines = [
     '// The built-in programs by name, for plans. Each thread loads only the code of the programs that it runs.',

@@ -6,6 +6,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'bayes-scores': async () => (await import('./bayes/program.ts')).bayesScores,
   'bayes-sums': async () => (await import('./bayes/program.ts')).bayesSums,
   'kmeans': async () => (await import('./clusters/lloyd.ts')).kmeansProgram,
+  'evaluate': async () => (await import('#node-lazy/models/core/evaluate/evaluate-threads')).evaluationProgram,
   'copy-rows': async () => (await import('./core/holdout/copy-rows.ts')).copyRowsProgram,
   'hash-rows': async () => (await import('./core/holdout/duplicate-rows.ts')).hashRowsProgram,
   'leaking-groups': async () => (await import('./core/holdout/leaking-groups.ts')).leakingGroupsProgram,

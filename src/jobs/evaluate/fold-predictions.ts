@@ -1,12 +1,16 @@
 // What a fold's model predicts for its held-out rows, and the scores of these predictions on any number of hosts.
-import type { Peers } from '../../models/splits/peers.ts';
+import { singleHostPeers, type Peers } from '../../models/splits/peers.ts';
 import { reduceSum } from '../../models/metrics/reduce-sums.ts';
 import { isFloat64Array, isInt32Array } from '../../base/built-ins.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
-import type { Steps } from '../../base/steps.ts';
-import { applyOperatingPoint, createEvaluator } from '../../models/core/evaluate/evaluate.ts';
+import { runToCompletion, type Steps } from '../../base/steps.ts';
+import { applyOperatingPoint } from '../../models/core/evaluate/evaluate.ts';
+import { createEvaluator } from '../../models/core/evaluate/evaluator.ts';
+import { isEvaluatedOnThreads } from '#node/models/core/evaluate/evaluation-cost';
+import type { Dataset } from '../../engine/dataset/dataset.ts';
+import type { Session } from '../../models/core/model.ts';
 import { joinPredictions, type Predictions } from '../../models/core/predict/predictions.ts';
 import type { TrueLabels } from '../../models/core/prepare/read-labels.ts';
 import { choosePrimaryMetric } from '../../models/metrics/compare.ts';
@@ -69,35 +73,47 @@ export function chooseOperatingPoint(
   return chooseThreshold({ ...predictions, truth, weights }, thresholdSpec, peers);
 }
 
-function* createReport(
-  peers: Peers,
-  { predictions, truth, weights, groups }: FoldPredictions,
-  point: OperatingPoint | undefined,
-) {
+/** Runs steps over the rows of all hosts, which must all call this. */
+export async function reduce<T>({ world }: Session, steps: (peers: Peers) => Steps<T>): Promise<T> {
+  if (world.size === 1) return runToCompletion(steps(singleHostPeers));
+  const { reduceOverHosts } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');
+  return reduceOverHosts(world, steps);
+}
+
+function* reduceReport(peers: Peers, { predictions, truth, weights, groups }: FoldPredictions) {
   const rows = yield* reduceSum(peers, [truth.length]);
   const { total } = yield* reduceWeights(peers, weights, rows);
   const evaluator = createEvaluator(truth, { weights, groups, whole: { rows, total } });
   let first = 0;
   for (const batch of predictions) {
-    evaluator.add(point === undefined ? batch : applyOperatingPoint(batch, point), first);
+    evaluator.add(batch, first);
     first += countRows(batch);
   }
-  return (yield* evaluator.end(peers))?.report;
+  return yield* evaluator.end(peers);
 }
 
-/** Evaluates the predictions of all folds. */
-export function* evaluateFolds(
-  peers: Peers,
+/** Evaluates the predictions of all folds of `data`. */
+export async function evaluateFolds(
+  session: Session,
   folds: readonly FoldPredictions[],
-  point: OperatingPoint | undefined,
-): Steps<HoldoutResult | undefined> {
-  const report = yield* createReport(peers, joinFolds(folds), point);
+  { data, point }: { readonly data: Dataset; readonly point: OperatingPoint | undefined },
+): Promise<HoldoutResult | undefined> {
+  async function createReport({ predictions: given, ...labelled }: FoldPredictions) {
+    const predictions = given.map((batch) => (point ? applyOperatingPoint(batch, point) : batch));
+    const classes = given[0]?.kind === 'classes' ? given[0].classes.length : 0;
+    if (session.world.size > 1 || !isEvaluatedOnThreads(session, labelled, { classes }))
+      return (await reduce(session, (peers) => reduceReport(peers, { ...labelled, predictions })))
+        ?.report;
+    const { evaluateOnThreads } = await import('#node-lazy/models/core/evaluate/evaluate-threads');
+    return (await evaluateOnThreads(session, data, predictions, labelled))?.report;
+  }
+  const report = await createReport(joinFolds(folds));
   if (report === undefined) return undefined;
   const metrics = extractMetrics(report);
   const metric = choosePrimaryMetric(metrics);
   const scores: number[] = [];
   for (const fold of folds) {
-    const own = folds.length === 1 ? report : yield* createReport(peers, fold, point);
+    const own = folds.length === 1 ? report : await createReport(fold);
     scores.push((own && extractMetrics(own)[metric]) ?? NaN);
   }
   const result = { metrics, report, folds: folds.length, metric, scores };

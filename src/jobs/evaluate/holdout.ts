@@ -1,6 +1,5 @@
 // Held-out evaluation: the training is repeated on some of the rows and tested on the rest. The saved model is trained
 // on all rows. All hosts must call these functions, and get the results of a single host.
-import { singleHostPeers, type Peers } from '../../models/splits/peers.ts';
 import { runToCompletion, type Steps } from '../../base/steps.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
@@ -39,6 +38,7 @@ import {
   chooseOperatingPoint,
   evaluateFolds,
   joinFolds,
+  reduce,
   type FoldPredictions,
 } from './fold-predictions.ts';
 import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
@@ -284,12 +284,6 @@ export async function predictFolds(session: Session, trial: HoldoutTrial) {
   return folds;
 }
 
-async function reduce<T>({ world }: Session, steps: (peers: Peers) => Steps<T>): Promise<T> {
-  if (world.size === 1) return runToCompletion(steps(singleHostPeers));
-  const { reduceOverHosts } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');
-  return reduceOverHosts(world, steps);
-}
-
 /**
  * The threshold with the lowest cost on held-out rows. It must suit the probabilities of the final model, so the folds replay
  * its `settings`. @throws errors of the training, and ERR_CONFIG for impossible splits or thresholds
@@ -315,7 +309,7 @@ export async function evaluateHoldout(
   if (folds === undefined) return undefined;
   const evaluateTarget = (t: number) => {
     const parts = folds.map((targets) => targets[t]!);
-    return reduce(session, (peers) => evaluateFolds(peers, parts, trial.operatingPoint));
+    return evaluateFolds(session, parts, { data: trial.request.data, point: trial.operatingPoint });
   };
   const { targets } = trial.request.data;
   if (targets === undefined) return evaluateTarget(0);

@@ -15,12 +15,8 @@ import {
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import { toWriteError } from '../../base/files/failure.ts';
 import { makeFolder, writeFileAtomic } from '../../base/files/atomic-file.ts';
-import {
-  predictRows,
-  evaluateModel,
-  hasReport,
-  type ReportWithCurves,
-} from '../../models/core/evaluate/evaluate.ts';
+import { predictRows, evaluateModel, hasReport } from '../../models/core/evaluate/evaluate.ts';
+import type { ReportWithCurves } from '../../models/core/evaluate/evaluator.ts';
 import type { Codes, Model, Session, TrainedModel, ColumnFacts } from '../../models/core/model.ts';
 import { restoreUnits, type CodePredictions } from '../../models/core/predict/predictions.ts';
 import { requireSingleTarget } from '../../models/core/save/targets.ts';

@@ -7,7 +7,7 @@ import { getRounders } from '../../data/cells/thresholds.ts';
 import { findWeightColumn } from '../../data/preprocessing.ts';
 import { nameByPosition, predictsDates, type Schema } from '../../engine/dataset/schema.ts';
 import { createTensorLookup, type Tensors } from '../store/tensors.ts';
-import { applyThreshold } from '../metrics/operating-point.ts';
+import { applyThreshold } from '../metrics/positive-class.ts';
 import { calibrateScores, explainUncalibrated } from '../linear/svm/calibrated.ts';
 import { isNumberArray, type Row } from './cells.ts';
 import {

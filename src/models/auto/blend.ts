@@ -3,7 +3,7 @@
 import { runCooperatively, yieldIfDue } from '../../base/run-cooperatively.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { evaluateInSteps } from '../core/evaluate/evaluate.ts';
+import { evaluateInSteps } from '../core/evaluate/evaluator.ts';
 import type { Metrics } from '../core/options/options.ts';
 import type { Predictions } from '../core/predict/predictions.ts';
 import type { Combiner } from '../ensemble/stored.ts';

@@ -1,5 +1,5 @@
 // Predicts one row with an ensemble in the caller's thread; predict.ts does the same for many rows.
-import { applyThreshold } from '../metrics/operating-point.ts';
+import { applyThreshold } from '../metrics/positive-class.ts';
 import { sortColumns, type EncodedRow } from '../core/predict/sparse-row.ts';
 import { createCombiner } from './combine.ts';
 import { createMemberEncoder } from './member-columns.ts';

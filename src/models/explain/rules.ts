@@ -6,7 +6,7 @@ import { predictsDates } from '../../engine/dataset/schema.ts';
 import type { SampleFacts } from '../core/model.ts';
 import { getLabelOffset } from '../core/prepare/label-offset.ts';
 import { formatValue, getOffset, listFields, type Field } from './fields.ts';
-import { applyThreshold } from '../metrics/operating-point.ts';
+import { applyThreshold } from '../metrics/positive-class.ts';
 import type { Tensors } from '../store/tensors.ts';
 import { listCategories, listDecodedTrees, type TreeView } from '../trees/nodes.ts';
 import { readTreeValues } from '../trees/one-row.ts';

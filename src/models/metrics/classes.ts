@@ -207,13 +207,17 @@ type Cells = readonly Misclassification[];
 
 type Rankings = readonly (Ranking | undefined)[];
 
+/** Scores that the threads of a host rank at a time, unless one class has more. */
+const threadScores = 2 ** 20;
+
 /** Ranks each class against all others. N hosts rank N classes at a time, in the memory that one host needs for one. */
-function* rankAllClasses(peers: Peers, scored: ScoredRows): Steps<Rankings> {
+function* rankAllClasses(peers: Peers, scored: ScoredRows, rows: number): Steps<Rankings> {
   const rankings: (Ranking | undefined)[] = [];
   const { length } = scored.classes;
-  for (let first = 0; first < length; first += peers.hosts) {
+  const step = peers.sharesMemory ? Math.ceil(threadScores / rows) : peers.hosts;
+  for (let first = 0; first < length; first += step) {
     const batch = [];
-    for (let k = first; k < Math.min(length, first + peers.hosts); k++)
+    for (let k = first; k < Math.min(length, first + step); k++)
       batch.push((yield* splitScores(scored, k))!);
     rankings.push(...(yield* rankClasses(peers, batch)));
   }
@@ -288,7 +292,7 @@ function* buildClassReport(
     (_, k) => labels[k] ?? unknownClasses[k - labels.length] ?? unnamedClass,
   );
   const rankings =
-    (scored.probabilities ?? scored.scores) && (yield* rankAllClasses(peers, scored));
+    (scored.probabilities ?? scored.scores) && (yield* rankAllClasses(peers, scored, rows));
   const classes = computeClassMetrics(names, cells, rankings);
   const present = classes.filter((entry) => entry.support > 0);
   const majority = classes

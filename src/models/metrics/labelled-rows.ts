@@ -6,8 +6,9 @@
 //   count the first digits ─▶ find the bucket of the wanted rank ─▶ sort that bucket or, if it is large, repeat
 //                                                                   with the next digit
 import { singleHostPeers, type Peers } from '../splits/peers.ts';
+import { lowerBound } from '../../base/lists.ts';
 import { reduceSum } from './reduce-sums.ts';
-import { sortScoreLists } from './sample-sort.ts';
+import { sortScoreLists } from './sort-lists.ts';
 import { forEachRange, type Steps, cellCost } from '../../base/steps.ts';
 import { sortInSteps } from '../../base/sort-in-steps.ts';
 import { addExactly, type ExactSum } from '../../base/exact-sum.ts';
@@ -113,16 +114,21 @@ function* select(
   return selected;
 }
 
-/** For each rank, the largest value that has at most that much weight below it. `ranks` must be ascending. */
+/** For each rank, the largest value that has at most that much weight below it. */
 function* selectBySorting(peers: Peers, list: ScoreList, ranks: readonly number[]) {
   const { scores, total, sumFrom } = (yield* sortScoreLists(peers, [[list]]))[0]![0]!;
-  const found: number[] = [];
-  yield* forEachRange(scores.length, ranks.length, (first, last) => {
-    for (let i = first; i < last; i++) {
-      if (i > 0 && scores[i] === scores[i - 1]) continue;
-      const below = total - sumFrom(i) - rounding * total;
-      for (let k = ranks.length - 1; k >= 0 && below <= ranks[k]!; k--) found[k] = scores[i]!;
+  const weighBelow = (i: number) =>
+    total -
+    sumFrom(Number.isNaN(scores[i]) ? i : lowerBound(scores, scores[i]!)) -
+    rounding * total;
+  const found = ranks.map((rank) => {
+    let [low, high] = [0, scores.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (weighBelow(middle) <= rank) low = middle + 1;
+      else high = middle;
     }
+    return scores[low - 1];
   });
   const hosts = yield* peers.gather(found);
   return ranks.map((_, k) => hosts.findLast((host) => host[k] !== undefined)?.[k] ?? NaN);

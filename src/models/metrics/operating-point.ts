@@ -1,7 +1,7 @@
 // The decision threshold for two classes: the minimum probability at which a row is assigned to the positive class.
 // It is 0.5 unless one kind of mistake costs more than the other.
 import { singleHostPeers, type Peers } from '../splits/peers.ts';
-import { sortScoreLists } from './sample-sort.ts';
+import { sortScoreLists } from './sort-lists.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -20,18 +20,6 @@ export type ThresholdSpec = {
   readonly threshold?: number;
   readonly costs?: Costs;
 };
-
-/** The class of each row by its probabilities. */
-export function applyThreshold(
-  classes: readonly string[],
-  probabilities: ArrayLike<number>,
-  { label, threshold }: OperatingPoint,
-): Int32Array {
-  const positiveClass = classes.indexOf(label);
-  return Int32Array.from({ length: probabilities.length / 2 }, (_, row) =>
-    probabilities[2 * row + positiveClass]! >= threshold ? positiveClass : 1 - positiveClass,
-  );
-}
 
 /** Rounds to 4 digits, or more if the result would be 1: a threshold of 1 might never be reached. */
 function roundThreshold(p: number): number {
@@ -106,7 +94,7 @@ export function toOperatingPoint(
 export function* chooseThreshold(
   predicted: PredictedRows,
   spec: ThresholdSpec,
-  peers = singleHostPeers,
+  peers: Peers = singleHostPeers,
 ): Steps<OperatingPoint> {
   const { classes } = predicted;
   if (classes.length !== 2) {

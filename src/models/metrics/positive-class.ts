@@ -9,6 +9,18 @@ export type OperatingPoint = {
   readonly threshold: number;
 };
 
+/** The class of each row by its probabilities. */
+export function applyThreshold(
+  classes: readonly string[],
+  probabilities: ArrayLike<number>,
+  { label, threshold }: OperatingPoint,
+): Int32Array {
+  const [positive, best] = [classes.indexOf(label), new Int32Array(probabilities.length / 2)];
+  for (let row = 0; row < best.length; row++)
+    best[row] = probabilities[2 * row + positive]! >= threshold ? positive : 1 - positive;
+  return best;
+}
+
 /** Pairs of labels for yes and no, in addition to `booleanWordPairs`, which apply to any column. */
 const extraPairs = 'ja/nee waar/onwaar verdadeiro/falso j/n o/n s/n v/f w/f 1/0 1/-1';
 

@@ -5,7 +5,7 @@
 //   averagePrecision   Σ (recall − recall before) · precision, over the distinct scores from the largest down
 import { singleHostPeers, type Peers } from '../splits/peers.ts';
 import { reduceSums } from './reduce-sums.ts';
-import { sortScoreLists } from './sample-sort.ts';
+import { sortScoreLists } from './sort-lists.ts';
 import { runToCompletion, type Steps } from '../../base/steps.ts';
 import { addExactly, roundSum, type ExactSum } from '../../base/exact-sum.ts';
 import { sortScores, type ScoreList, type SortedScores } from './sorted-scores.ts';

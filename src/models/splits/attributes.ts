@@ -2,7 +2,7 @@
 import { isFloat32Array, isInt32Array } from '../../base/built-ins.ts';
 import { listIndices } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
-import { singleHostPeers, type Peers } from './peers.ts';
+import { singleHostPeers, type OrderedPeers } from './peers.ts';
 import {
   STEP_NUMBERS,
   type Steps,
@@ -12,7 +12,7 @@ import {
 } from '../../base/steps.ts';
 
 /** The hosts that share the rows, and the rows of this one. */
-export type RowShard = { readonly peers: Peers; readonly own: Range };
+export type RowShard = { readonly peers: OrderedPeers; readonly own: Range };
 
 /** The cells of this host's rows, by which the copies of a row are found (copies.ts). */
 export type RowCells = {

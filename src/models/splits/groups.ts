@@ -7,7 +7,7 @@ import { mix } from '../../base/mix.ts';
 import { cellCost, forEachInSteps, type Steps } from '../../base/steps.ts';
 import { areClasses, findShard, listStrata, type RowAttributes } from './attributes.ts';
 import { countDistinct, lookUp, mergeOnOwners, numberItems, sortOverHosts } from './peers.ts';
-import type { Peers } from './peers.ts';
+import type { OrderedPeers } from './peers.ts';
 
 type Group = {
   readonly id: number;
@@ -19,7 +19,7 @@ type Group = {
 };
 
 export type GroupTotals = {
-  readonly peers: Peers;
+  readonly peers: OrderedPeers;
   /** The groups that this host owns, and the number of all. */
   readonly owned: readonly Group[];
   readonly count: number;

@@ -12,15 +12,21 @@ import { sortListInSteps } from '../../base/sort-in-steps.ts';
 export type Peers = {
   readonly hosts: number;
   readonly rank: number;
+  /** Set if they are the threads of one host (core/parallel/thread-peers.ts), so that more of them have no more memory. */
+  readonly sharesMemory?: true;
   /** The values of all hosts, by rank. */
   gather<T>(value: T): Steps<readonly T[]>;
   /** Takes a value for each host, and returns one from each. */
   allToAll<T>(values: readonly T[]): Steps<readonly T[]>;
+};
+
+/** Peers that can also take turns, as the greedy steps of the splitter do. */
+export type OrderedPeers = Peers & {
   /** Each host in turn changes `state`, as the rank before has left it. */
   passAlong<T>(state: T, update: (state: T) => Steps): Steps;
 };
 
-export const singleHostPeers: Peers = {
+export const singleHostPeers: OrderedPeers = {
   hosts: 1,
   rank: 0,
   *gather(value) {

@@ -8,7 +8,7 @@ import {
 } from '../../../src/models/metrics/margins.ts';
 import { upTo } from '../../../src/base/lists.ts';
 import { runToCompletion } from '../../../src/base/steps.ts';
-import { createEvaluator } from '../../../src/models/core/evaluate/evaluate.ts';
+import { createEvaluator } from '../../../src/models/core/evaluate/evaluator.ts';
 import { evaluateNumbers } from '../../../src/models/metrics/numbers.ts';
 import { formatHeadline } from '../../../src/models/metrics/format.ts';
 import { createTestPrng } from '../../helpers/lab.ts';

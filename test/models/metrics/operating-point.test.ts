@@ -2,7 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runToCompletion } from '../../../src/base/steps.ts';
-import { chooseThreshold, applyThreshold } from '../../../src/models/metrics/operating-point.ts';
+import { chooseThreshold } from '../../../src/models/metrics/operating-point.ts';
+import { applyThreshold } from '../../../src/models/metrics/positive-class.ts';
 
 test('a cost-based threshold separates probabilities very close to 1', () => {
   const shares = [0.99999, 0.99995, 0.6, 0.1];

@@ -9,7 +9,7 @@ import { splitRange } from '../../../src/base/ranges.ts';
 import {
   createEvaluator,
   evaluatePredictions,
-} from '../../../src/models/core/evaluate/evaluate.ts';
+} from '../../../src/models/core/evaluate/evaluator.ts';
 import type { Predictions } from '../../../src/models/core/predict/predictions.ts';
 import { addExactly, mergeSums, roundSum } from '../../../src/base/exact-sum.ts';
 import { summarizeWeights } from '../../../src/models/metrics/weights.ts';

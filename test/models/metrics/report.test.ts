@@ -7,8 +7,9 @@ import { evaluateNumbers } from '../../../src/models/metrics/numbers.ts';
 import { rankInSteps } from '../../../src/models/metrics/ranking.ts';
 import { extractMetrics } from '../../../src/models/metrics/report.ts';
 import { formatHeadline, describeCoverage } from '../../../src/models/metrics/format.ts';
-import { chooseThreshold, applyThreshold } from '../../../src/models/metrics/operating-point.ts';
-import { createEvaluator } from '../../../src/models/core/evaluate/evaluate.ts';
+import { chooseThreshold } from '../../../src/models/metrics/operating-point.ts';
+import { applyThreshold } from '../../../src/models/metrics/positive-class.ts';
+import { createEvaluator } from '../../../src/models/core/evaluate/evaluator.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
 

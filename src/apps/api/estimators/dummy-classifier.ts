@@ -2,7 +2,7 @@
 // oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
 import { configError } from '../../../base/errors.ts';
 import { createPrng, drawIndex, type Prng } from '../../../base/prng.ts';
-import { evaluateInSteps } from '../../../models/core/evaluate/evaluate.ts';
+import { evaluateInSteps } from '../../../models/core/evaluate/evaluator.ts';
 import { choosePositiveClass } from '../../../models/metrics/positive-class.ts';
 import { extractMetrics } from '../../../models/metrics/report.ts';
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';

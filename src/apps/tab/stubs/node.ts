@@ -56,6 +56,8 @@ export const { routeRatings, updateRatings } =
   stubModule<typeof import('../../../data/parse/route-ratings.ts')>();
 export const { makeTempFolder } = stubModule<typeof import('../../../base/temp-folders.ts')>();
 export const { removeStaleFolders } = stubModule<typeof import('../../../base/stale-folders.ts')>();
+export const { sortBySamples } =
+  stubModule<typeof import('../../../models/metrics/sample-sort.ts')>();
 export const { gatherTopValues } = stubModule<typeof import('../../../data/load/top-values.ts')>();
 export const { exchangeValues, fetchBlocks, numberSharedNames } =
   stubModule<typeof import('../../../data/load/shared-tasks.ts')>();

@@ -17,7 +17,8 @@ import { classWeightOption, listClassWeights } from '../prepare/class-weights.ts
 import { readLabels, readTrueLabels } from '../prepare/read-labels.ts';
 import { countWeights } from '../prepare/sample-weights.ts';
 import { hasEndedEarly } from '../train/run.ts';
-import { evaluateInSteps, fetchLocalModel, hasReport } from './evaluate.ts';
+import { fetchLocalModel, hasReport } from './evaluate.ts';
+import { evaluateInSteps } from './evaluator.ts';
 import type { EvaluableModel } from './evaluate.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachInSteps, type Steps } from '../../../base/steps.ts';

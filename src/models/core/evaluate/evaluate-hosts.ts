@@ -23,7 +23,7 @@ import {
   takeUnweighted,
 } from '../../resample.ts';
 import { takeShardedSubset } from '../holdout/sharded-subset.ts';
-import { createEvaluator } from './evaluate.ts';
+import { createEvaluator } from './evaluator.ts';
 import { localSamples } from '../parallel/rows.ts';
 import type { Session } from '../model.ts';
 import type { Predictions } from '../predict/predictions.ts';

@@ -1,148 +1,27 @@
-// Evaluates a trained model on labelled rows. All classifiers and regressors share this report, which is computed from
-// their predictions alone.
-import { singleHostPeers, type Peers } from '../../splits/peers.ts';
-import { isInt32Array } from '../../../base/built-ins.ts';
+// Evaluates a trained model on labelled rows: by the report on its predictions (evaluator.ts), or by its own metrics.
 import { assert } from '../../../base/assert.ts';
 import { runCooperatively, yieldIfDue } from '../../../base/run-cooperatively.ts';
-import { runToCompletion, forEachRange, type Steps, cellCost } from '../../../base/steps.ts';
 import type { Corpus, Dataset, Ratings, Samples } from '../../../engine/dataset/dataset.ts';
 import { predictsDates } from '../../../engine/dataset/schema.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
-import { createClassEvaluator, type ClassEvaluator } from '../../metrics/classes.ts';
-import {
-  computeClassCurves,
-  computeNumberCurves,
-  type ClassCurves,
-  type NumberCurves,
-} from '../../metrics/curves.ts';
-import { createNumberEvaluator, type NumberEvaluator } from '../../metrics/numbers.ts';
-import type { RowGroups } from '../../metrics/group-margins.ts';
 import { findCopyGroups } from '../holdout/inner-splits.ts';
-import { applyThreshold } from '../../metrics/operating-point.ts';
+import { extractMetrics, type Report } from '../../metrics/report.ts';
 import {
-  extractMetrics,
-  type ClassificationReport,
-  type RegressionReport,
-  type Report,
-} from '../../metrics/report.ts';
-import { readPositiveClass, type OperatingPoint } from '../../metrics/positive-class.ts';
+  applyThreshold,
+  readPositiveClass,
+  type OperatingPoint,
+} from '../../metrics/positive-class.ts';
 import { averageMetrics } from '../../metrics/compare.ts';
 import type { Model, Session, TrainedModel, SharedFacts } from '../model.ts';
 import type { Metrics } from '../options/options.ts';
-import type { Predictions } from '../predict/predictions.ts';
-import { readTrueLabels, type TrueLabels } from '../prepare/read-labels.ts';
-import { summarizeWeights, type RowWeights, reduceWeights } from '../../metrics/weights.ts';
+import { joinPredictions, type Predictions } from '../predict/predictions.ts';
+import { readTrueLabels } from '../prepare/read-labels.ts';
 import { countWeights, weightOf } from '../prepare/sample-weights.ts';
 import { limitResample, resampleSamples } from '../../resample.ts';
 import { isShardedTensor } from '../../store/windows.ts';
-
-export type ReportWithCurves =
-  | { readonly report: ClassificationReport; readonly curves: readonly ClassCurves[] }
-  | { readonly report: RegressionReport; readonly curves: NumberCurves };
-
-type Evaluator = {
-  /** Adds the predictions for a batch that starts at row `first`. The caller may reuse the arrays afterwards. */
-  add(predictions: Predictions, first: number): void;
-  /** Undefined if the predictions are neither classes nor numbers, or if no row has a label. */
-  end(
-    peers?: Peers,
-  ): Steps<
-    | { readonly report: Report; readonly isUnranked: boolean; withCurves(): ReportWithCurves }
-    | undefined
-  >;
-};
-
-type EvaluatorOptions = {
-  readonly weights?: RowWeights;
-  readonly groups?: RowGroups;
-  /** If the rows are one host's share: the number and the total weight of all rows. */
-  readonly whole?: Readonly<Record<'rows' | 'total', number>>;
-  readonly maxBytes?: number | undefined;
-  readonly unknownClasses?: readonly string[] | undefined;
-  readonly isBrief?: boolean | undefined;
-};
-
-/**
- * Evaluates predictions batch by batch. `truth`: the labels of all rows, as classes or as numbers. `maxBytes`: memory limit
- * in bytes for ranking the rows (AUC, average precision). `unknownClasses`: see `Samples`.
- */
-export function createEvaluator(
-  truth: TrueLabels,
-  { maxBytes, unknownClasses, weights: given, groups, whole, isBrief }: EvaluatorOptions = {},
-): Evaluator {
-  const rows = whole?.rows ?? truth.length;
-  const meanWeight = (whole ?? summarizeWeights(given, rows)).total / rows;
-  // With a mean weight of 1, the weighted counts of a report add up to its number of rows.
-  const weights = given?.map((weight) => weight / meanWeight);
-  let classes: ClassEvaluator | undefined;
-  let numbers: NumberEvaluator | undefined;
-  return {
-    add(predictions, first) {
-      if (!isInt32Array(truth)) {
-        if (predictions.kind !== 'numbers') return;
-        numbers ??= createNumberEvaluator({ ...predictions, isBrief }, truth, weights, groups);
-        numbers.add(predictions, first);
-      } else if (predictions.kind === 'classes' && rows > 0 && predictions.classes.length > 0) {
-        classes ??= createClassEvaluator({ ...predictions, unknownClasses, weights }, truth, {
-          maxBytes,
-          rows,
-          groups,
-        });
-        classes.add(predictions, first);
-      }
-    },
-    *end(peers) {
-      if (classes !== undefined) {
-        const { report, scored } = yield* classes.end(peers);
-        const withCurves = () => ({ report, curves: computeClassCurves(scored, report) });
-        return { report, isUnranked: classes.isUnranked, withCurves };
-      }
-      const report = numbers && (yield* numbers.end(peers));
-      if (numbers === undefined || report === undefined) return undefined;
-      const { values } = numbers;
-      const withCurves = () => ({ report, curves: computeNumberCurves(truth, values, report) });
-      return { report, isUnranked: false, withCurves };
-    },
-  };
-}
-
-/** `createEvaluator` for all rows, whose weights it adds up in steps. */
-function* openEvaluator(truth: TrueLabels, options: EvaluatorOptions): Steps<Evaluator> {
-  const { total } = yield* reduceWeights(singleHostPeers, options.weights, truth.length);
-  return createEvaluator(truth, { ...options, whole: { rows: truth.length, total } });
-}
-
-/** Sums over classes are exact, so the batches do not affect them. Numbers are only copied. */
-function* addInSteps(add: Evaluator['add'], predictions: Predictions, first: number): Steps {
-  if (predictions.kind !== 'classes' || predictions.best.length === 0)
-    return add(predictions, first);
-  const { best, probabilities, scores, classes } = predictions;
-  yield* forEachRange(best.length, cellCost + classes.length, (from, to) => {
-    const cells = [from * classes.length, to * classes.length] as const;
-    const batch = {
-      best: best.subarray(from, to),
-      ...(probabilities && { probabilities: probabilities.subarray(...cells) }),
-      ...(scores && { scores: scores.subarray(...cells) }),
-    };
-    add({ ...predictions, ...batch }, first + from);
-  });
-}
-
-/** Compares predictions with labels. Undefined if there are no rows, or the predictions are not classes or numbers. */
-export function* evaluateInSteps(
-  predictions: Predictions,
-  truth: TrueLabels,
-  weights?: RowWeights,
-): Steps<Report | undefined> {
-  const { add, end } = yield* openEvaluator(truth, { weights });
-  yield* addInSteps(add, predictions, 0);
-  return (yield* end())?.report;
-}
-
-export const evaluatePredictions = (
-  ...args: Parameters<typeof evaluateInSteps>
-): Report | undefined => runToCompletion(evaluateInSteps(...args));
+import { isEvaluatedOnThreads } from '#node/models/core/evaluate/evaluation-cost';
+import { addInSteps, openEvaluator, type ReportWithCurves } from './evaluator.ts';
 
 /** True if predictions of a model can be compared with the labels of these rows. */
 export function hasReport(
@@ -244,14 +123,25 @@ async function computeReport(
     isShown && data.kind === 'samples'
       ? (data.groups ?? (await findCopyGroups(session, data)))
       : undefined;
+  const labelled = { truth, weights, groups, unknownClasses: data.unknownClasses, isBrief };
+  const parts = data.kind === 'samples' ? iterateParts(host, data) : [[0, data] as const];
   let result;
   if (world.size > 1) {
     const { evaluateShards } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');
     result = await evaluateShards(session, data, { truth, weights, groups, predict });
+  } else if (
+    !onCurves &&
+    isEvaluatedOnThreads(session, labelled, { classes: data.classes.length, maxBytes })
+  ) {
+    const { evaluateOnThreads } = await import('#node-lazy/models/core/evaluate/evaluate-threads');
+    // The memory of a part is freed before the next one, so its predictions are copied.
+    const batches = [];
+    for (const [, part] of parts) batches.push(joinPredictions([await predict(session, part)]));
+    if (!batches.every((batch) => batch !== undefined)) return undefined;
+    result = await evaluateOnThreads(session, data, batches, labelled);
   } else {
-    const options = { maxBytes, weights, groups, unknownClasses: data.unknownClasses, isBrief };
-    const { add, end } = await runCooperatively(openEvaluator(truth, options), session.signal);
-    const parts = data.kind === 'samples' ? iterateParts(host, data) : [[0, data] as const];
+    const opening = openEvaluator(truth, { ...labelled, maxBytes });
+    const { add, end } = await runCooperatively(opening, session.signal);
     for (const [first, part] of parts)
       await runCooperatively(addInSteps(add, await predict(session, part), first), session.signal);
     result = await runCooperatively(end(), session.signal);

@@ -13,7 +13,7 @@ import { readPositiveClass } from '../../metrics/positive-class.ts';
 import { signedScore } from '../../metrics/compare.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { takeSamples } from './subset.ts';
-import { evaluatePredictions } from '../evaluate/evaluate.ts';
+import { evaluatePredictions } from '../evaluate/evaluator.ts';
 import { metricWords, resolveMetricKey, metricNames, type MetricName } from '../options/metrics.ts';
 import { withForm, withWords, choice, text } from '../options/options.ts';
 import { perRun } from '../options/per-run.ts';

@@ -11,7 +11,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { RowAttributes, Split } from '../../splits/attributes.ts';
 import { groupAggregates, hashCopyGroups } from '../../splits/copies.ts';
-import { numberItems, singleHostPeers, type Peers } from '../../splits/peers.ts';
+import { numberItems, singleHostPeers, type OrderedPeers } from '../../splits/peers.ts';
 import { assignFolds, countUnits, markHoldout, splitAt } from '../../splits/splitter.ts';
 import type { Session } from '../model.ts';
 import { countLocalRows } from '../parallel/rows.ts';
@@ -19,13 +19,13 @@ import { readLabels } from '../prepare/read-labels.ts';
 import { findRowCells } from './row-cells.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
-function describeLocalRows(peers: Peers, arena: Arena, data: Samples): RowAttributes {
+function describeLocalRows(peers: OrderedPeers, arena: Arena, data: Samples): RowAttributes {
   const own = { first: data.first, last: data.first + countLocalRows(data) };
   return { rows: data.rows, cells: findRowCells(arena, data), shard: { peers, own } };
 }
 
 /** The groups and times to split by, and their number of units. Undefined if the rows are split one by one. */
-function* readDependence(peers: Peers, arena: Arena, data: Samples) {
+function* readDependence(peers: OrderedPeers, arena: Arena, data: Samples) {
   const { times } = data;
   const groups =
     data.groups ??
@@ -44,7 +44,10 @@ function* readDependence(peers: Peers, arena: Arena, data: Samples) {
 export const findDependence = (arena: Arena, data: Samples) =>
   runToCompletion(readDependence(singleHostPeers, arena, data));
 
-async function runSplitter<T>({ world }: Session, steps: (peers: Peers) => Steps<T>): Promise<T> {
+async function runSplitter<T>(
+  { world }: Session,
+  steps: (peers: OrderedPeers) => Steps<T>,
+): Promise<T> {
   if (world.size === 1) return runCooperatively(steps(singleHostPeers), undefined);
   return (await import('#node-lazy/models/core/parallel/host-peers')).runOnHosts(world, steps);
 }

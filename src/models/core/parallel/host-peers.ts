@@ -4,7 +4,7 @@ import { collective, passAlong, type Communicator } from '../../../base/collecti
 import { createWaiter } from '../../../base/run-cooperatively.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import type { World } from '../../../base/world.ts';
-import type { Peers } from '../../splits/peers.ts';
+import type { OrderedPeers } from '../../splits/peers.ts';
 
 /** Steps that use `peers` must be run by `run`, which waits for the other hosts in between. */
 export function createHostPeers(world: World, comm: Communicator) {
@@ -12,7 +12,7 @@ export function createHostPeers(world: World, comm: Communicator) {
   function* receive<T>(messages: Promise<readonly Uint8Array[]>): Steps<readonly T[]> {
     return yield* wait(messages.then((all) => all.map((bytes) => deserialize(bytes) as T)));
   }
-  const peers: Peers = {
+  const peers: OrderedPeers = {
     hosts: world.size,
     rank: world.rank,
     gather: (value) => receive(comm.gather(serialize(value))),
@@ -31,7 +31,7 @@ export function createHostPeers(world: World, comm: Communicator) {
 }
 
 /** All hosts must call this. */
-export const runOnHosts = <T>(world: World, steps: (peers: Peers) => Steps<T>): Promise<T> =>
+export const runOnHosts = <T>(world: World, steps: (peers: OrderedPeers) => Steps<T>): Promise<T> =>
   collective(world, 'split', (comm) => {
     const { peers, run } = createHostPeers(world, comm);
     return run(steps(peers));

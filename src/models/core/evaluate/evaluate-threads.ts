@@ -1,0 +1,103 @@
+// Evaluates predictions on the workers of one host. Each takes a share of the rows, as the hosts of a cluster do, so the
+// report is that of the main thread, to the last bit.
+import { splitRange } from '../../../base/ranges.ts';
+import type { Dataset } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import {
+  detectArrayType,
+  viewArray,
+  type ArrayType,
+  type SharedArray,
+} from '../../../engine/memory/arrays.ts';
+import { reduceWeights } from '../../metrics/weights.ts';
+import type { Session } from '../model.ts';
+import { definePeerProgram } from '../parallel/thread-peers.ts';
+import type { Predictions } from '../predict/predictions.ts';
+import { allocateArray } from '../solver/buffers.ts';
+import { addInSteps, createEvaluator, type EvaluatedRows } from './evaluator.ts';
+import { estimateEvaluationNs } from './evaluation-cost.ts';
+
+/** An array in the shared memory, with `width` values for each row. */
+type Column = Readonly<Record<'at' | 'width', number>> & { readonly arrayType: ArrayType };
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const hasFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** Copies batches of the same form into the shared memory. Returns that form, with a `Column` for each array. */
+function storeBatches(arena: Arena, batches: readonly unknown[], rows: number): unknown {
+  const [form] = batches;
+  const type = detectArrayType(form);
+  if (type !== undefined) {
+    const parts = batches as readonly SharedArray[];
+    const length = parts.reduce((sum, part) => sum + part.length, 0);
+    const joined = allocateArray({ arena }, { type, length });
+    parts.reduce((first, part) => (joined.set(part, first), first + part.length), 0);
+    return { arrayType: type, at: joined.byteOffset, width: length / rows } satisfies Column;
+  }
+  if (!hasFields(form)) return form;
+  const store = (name: string) =>
+    storeBatches(
+      arena,
+      batches.map((batch) => (batch as Fields)[name]),
+      rows,
+    );
+  return Object.fromEntries(
+    Object.keys(form).flatMap((name) => (form[name] === undefined ? [] : [[name, store(name)]])),
+  );
+}
+
+/** The stored form with views of some rows. */
+function viewRows(arena: Arena, stored: unknown, first: number, last: number): unknown {
+  if (!hasFields(stored)) return stored;
+  if ('arrayType' in stored) {
+    const { arrayType, at, width } = stored as Column;
+    const all = viewArray(arena, arrayType, { at, length: last * width });
+    return all.subarray(first * width);
+  }
+  return Object.fromEntries(
+    Object.entries(stored).map(([name, field]) => [name, viewRows(arena, field, first, last)]),
+  );
+}
+
+type Options = { readonly rows: number; readonly labelled: unknown; readonly predicted: unknown };
+
+export const evaluationProgram = definePeerProgram(
+  'evaluate',
+  function* (peers, { arena, options }: { arena: Arena; options: Options }) {
+    const { rows } = options;
+    const { first, last } = splitRange(rows, peers.hosts, peers.rank);
+    const { truth, ...labelled } = viewRows(arena, options.labelled, first, last) as EvaluatedRows;
+    const { total } = yield* reduceWeights(peers, labelled.weights, rows);
+    const { add, end } = createEvaluator(truth, { ...labelled, whole: { rows, total } });
+    yield* addInSteps(add, viewRows(arena, options.predicted, first, last) as Predictions, 0);
+    const result = yield* end(peers);
+    return result && { report: result.report, isUnranked: result.isUnranked };
+  },
+);
+
+/** Exchanges of a typical evaluation. */
+const exchanges = 12;
+
+/** `batches`: the predictions of all rows, as `joinPredictions` returns them. `data`: any data set of the job. */
+export async function evaluateOnThreads(
+  session: Session,
+  data: Dataset,
+  batches: readonly Predictions[],
+  labelled: EvaluatedRows,
+) {
+  const [{ arena }, rows] = [session.host, labelled.truth.length];
+  const mark = arena.mark();
+  const options = {
+    rows,
+    labelled: storeBatches(arena, [labelled], rows),
+    predicted: storeBatches(arena, batches, rows),
+  };
+  const [{ classes = [] } = {}] = batches.filter((batch) => batch.kind === 'classes');
+  const stepNs = estimateEvaluationNs(labelled, classes.length) / exchanges;
+  const request = { data, options, stepNs, steps: exchanges };
+  const result = await evaluationProgram.runSteps(session, request);
+  arena.release(mark);
+  return result;
+}
