@@ -1,9 +1,10 @@
 // Sorts long lists without blocking the event loop.
 import { cellCost, forEachRange, mapInSteps, STEP_NUMBERS, toSteps, type Steps } from './steps.ts';
 
-/** A radix sort takes a pass for each digit. These are the shifts of the digits in each half of a number. */
-const [digitBits, digitShifts] = [11, [0, 11, 22]];
-const digitMask = (1 << digitBits) - 1;
+/** A radix sort takes a pass for each digit of a word. */
+const [digits, digitBits] = [3, 11];
+const digitValues = 1 << digitBits;
+const digitMask = digitValues - 1;
 const signBit = 1 << 31;
 
 /** Turns the bits of floats into unsigned integers of the same order, with NaN last. */
@@ -23,14 +24,21 @@ function decodeKeys(keys: Int32Array, words: Int32Array, first: number, last: nu
   }
 }
 
-/** `half`: 0 for the low word of a key, 1 for the high one. `places`: by digit, its count, and then its next position. */
-type Pass = Readonly<
-  Record<'half' | 'shift', number> & Record<'from' | 'to' | 'places', Int32Array>
->;
+/** Keys as pairs of words, and as much room to move them. `half`: 0 to sort by the low words, 1 by the high ones. */
+type Keys = Readonly<Record<'from' | 'to', Int32Array>> & { readonly half: number };
 
-function countDigits({ from, half, shift, places }: Pass, first: number, last: number): void {
-  for (let i = first; i < last; i++) places[(from[2 * i + half]! >>> shift) & digitMask]! += 1;
+/** `counts`: those of all digits, one after the other. */
+function countDigits({ from, half }: Keys, counts: Int32Array, first: number, last: number): void {
+  for (let i = first; i < last; i++) {
+    const word = from[2 * i + half]!;
+    counts[word & digitMask]! += 1;
+    counts[digitValues + ((word >>> digitBits) & digitMask)]! += 1;
+    counts[2 * digitValues + (word >>> (2 * digitBits))]! += 1;
+  }
 }
+
+/** `places`: by digit, its next position. */
+type Pass = Keys & { readonly shift: number; readonly places: Int32Array };
 
 function moveKeys({ from, to, half, shift, places }: Pass, first: number, last: number): void {
   for (let i = first; i < last; i++) {
@@ -40,26 +48,74 @@ function moveKeys({ from, to, half, shift, places }: Pass, first: number, last: 
   }
 }
 
+/** A radix sort by one half of the keys. The result has them in `from`. */
+function* sortByHalf(given: Keys): Steps<Keys> {
+  const [length, counts] = [given.from.length / 2, new Int32Array(digits * digitValues)];
+  yield* forEachRange(length, 1, (first, last) => countDigits(given, counts, first, last));
+  let keys = given;
+  for (let digit = 0; digit < digits; digit++) {
+    const places = counts.subarray(digit * digitValues, (digit + 1) * digitValues);
+    if (places.includes(length)) continue;
+    let end = 0;
+    places.forEach((count, value) => (places[value] = (end += count) - count));
+    const pass = { ...keys, shift: digit * digitBits, places };
+    yield* forEachRange(length, 1, (first, last) => moveKeys(pass, first, last));
+    keys = { ...keys, from: keys.to, to: keys.from };
+  }
+  return keys;
+}
+
+/** The first key from `first` on that is below the key before it, or else `last`. The high words must ascend. */
+function findDescent(keys: Int32Array, first: number, last: number): number {
+  for (let i = first; i < last; i++)
+    if (keys[2 * i + 1] === keys[2 * i - 1] && keys[2 * i]! >>> 0 < keys[2 * i - 2]! >>> 0)
+      return i;
+  return last;
+}
+
+/** Up to so many keys, an insertion sort takes less time than a call of the built-in sort. */
+const insertedMax = 32;
+
+function insertLowWords(keys: Int32Array, first: number, last: number): void {
+  for (let i = first + 1; i < last; i++) {
+    const low = keys[2 * i]!;
+    let to = i;
+    for (; to > first && keys[2 * to - 2]! >>> 0 > low >>> 0; to--)
+      keys[2 * to] = keys[2 * to - 2]!;
+    keys[2 * to] = low;
+  }
+}
+
+/** Orders each run of equal high words by the low ones. Most runs are a single key, or equal keys. */
+function* sortRuns({ from, to }: Keys): Steps {
+  const length = from.length / 2;
+  const whole = new BigUint64Array(from.buffer, from.byteOffset, length);
+  for (let next = 1; next < length; yield) {
+    const end = Math.min(length, next + STEP_NUMBERS / 4);
+    while ((next = findDescent(from, next, Math.max(next, end))) < end) {
+      const high = from[2 * next + 1];
+      let first = next - 1;
+      while (first > 0 && from[2 * first - 1] === high) first -= 1;
+      while (next < length && from[2 * next + 1] === high) next += 1;
+      if (next - first <= insertedMax) insertLowWords(from, first, next);
+      else if (next - first <= STEP_NUMBERS) whole.subarray(first, next).sort();
+      else {
+        const [run, spare] = [from.subarray(2 * first, 2 * next), to.subarray(2 * first, 2 * next)];
+        run.set((yield* sortByHalf({ from: run, to: spare, half: 0 })).from);
+      }
+    }
+  }
+}
+
 /** Sorts like `values.sort()`, in place, but in linear time. */
 export function* sortInSteps(values: Float64Array): Steps<Float64Array> {
   const { length, buffer, byteOffset } = values;
   if (length <= STEP_NUMBERS) return yield* toSteps(values.sort());
   const words = new Int32Array(buffer, byteOffset, 2 * length);
   yield* forEachRange(length, 1, (first, last) => encodeKeys(values, words, first, last));
-  let [from, to]: [Int32Array, Int32Array] = [words, new Int32Array(2 * length)];
-  for (const half of [0, 1]) {
-    for (const shift of digitShifts) {
-      const places = new Int32Array(digitMask + 1);
-      const pass = { from, to, half, shift, places };
-      yield* forEachRange(length, 1, (first, last) => countDigits(pass, first, last));
-      if (places.includes(length)) continue;
-      let end = 0;
-      places.forEach((count, digit) => (places[digit] = (end += count) - count));
-      yield* forEachRange(length, 1, (first, last) => moveKeys(pass, first, last));
-      [from, to] = [to, from];
-    }
-  }
-  yield* forEachRange(length, 1, (first, last) => decodeKeys(from, words, first, last));
+  const keys = yield* sortByHalf({ from: words, to: new Int32Array(2 * length), half: 1 });
+  yield* sortRuns(keys);
+  yield* forEachRange(length, 1, (first, last) => decodeKeys(keys.from, words, first, last));
   return values;
 }
 

@@ -37,4 +37,19 @@ test('sortInSteps: orders any bits like the built-in sort, also in a part of a b
   );
 });
 
+test('sortInSteps: orders short and long runs of numbers that differ only in their last bits', () => {
+  const prng = createPrng(5);
+  for (const runs of [1, 2, 100, 10_000]) {
+    const draw = () => (prng.below(runs) - 0.5) * (1 + prng.uniform() * 2 ** -32);
+    const values = Float64Array.from({ length: 90_000 }, draw);
+    const expected = values.toSorted();
+    runToCompletion(sortInSteps(values));
+    assert.is(
+      values.findIndex((value, i) => value !== expected[i]),
+      -1,
+      `${runs} runs`,
+    );
+  }
+});
+
 test.run();
