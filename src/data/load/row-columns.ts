@@ -311,17 +311,12 @@ export async function addWeights(
   const rows = listPositiveRows(weights);
   await yieldIfDue();
   if (rows.length === 0) throw new SystemError('ERR_DATA', allZeroRule);
-  const remaining =
-    rows.length === data.rows
-      ? data
-      : { ...(await keepRows(arena, data, { rows, fixedClasses })), rowNumbers: rows };
-  return {
-    ...remaining,
-    weights: await storeWeights(
-      createLocalContext(arena),
-      remaining === data ? weights : weights.filter(isPositive),
-    ),
-  };
+  const context = createLocalContext(arena);
+  if (rows.length === data.rows) return { ...data, weights: await storeWeights(context, weights) };
+  const remaining = await keepRows(arena, data, { rows, fixedClasses });
+  const positive = new Float64Array(rows.length);
+  for (let i = 0; i < rows.length; i++) positive[i] = weights[rows[i]!]!;
+  return { ...remaining, rowNumbers: rows, weights: await storeWeights(context, positive) };
 }
 
 /** Drops the rows of weight 0 from a training set of one host, and takes out its weights and offsets. */
