@@ -80,6 +80,10 @@ async function countBucket(
 
 function decodeCounts({ lines, counts }: ValueList): Map<string, number> {
   const [texts, strings] = [new Map<string, number>(), Buffer.from(lines).toString().split('\n')];
+  counts.forEach((count, i) => texts.set(strings[i]!, count));
+  if (texts.size === counts.length) return texts;
+  // Invalid bytes may decode to the same text.
+  texts.clear();
   counts.forEach((count, i) => incrementCount(texts, strings[i]!, count));
   return texts;
 }
