@@ -2,14 +2,9 @@
 import { isFloat32Array, isInt32Array } from '../../base/built-ins.ts';
 import { listIndices } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
+import { decodeCodes, encodeValues } from './equal-keys.ts';
 import { singleHostPeers, type OrderedPeers } from './peers.ts';
-import {
-  STEP_NUMBERS,
-  type Steps,
-  cellCost,
-  forEachRange,
-  runToCompletion,
-} from '../../base/steps.ts';
+import { type Steps, cellCost, forEachRange, runToCompletion } from '../../base/steps.ts';
 
 /** The hosts that share the rows, and the rows of this one. */
 export type RowShard = { readonly peers: OrderedPeers; readonly own: Range };
@@ -101,21 +96,13 @@ export function* rankClasses(
 ): Steps<Pick<RowOrder, 'strata' | 'strataCount'>> {
   const single = { strata: undefined, strataCount: 1 };
   if (labels === undefined) return single;
-  const distinct = new Map<unknown, number>();
-  const [codes, stepRows] = [new Int32Array(labels.length), STEP_NUMBERS / 4];
-  for (let row = 0; row < codes.length; row++) {
-    codes[row] = distinct.get(labels[row]) ?? distinct.set(labels[row], distinct.size).size - 1;
-    if (!areClasses(distinct.size, rows)) return single;
-    if (row % stepRows === stepRows - 1) yield;
-  }
+  const { codes, firstRows } = yield* encodeValues(labels);
+  if (!areClasses(firstRows.length, rows)) return single;
   // Labels with the same text, such as 1 and '1', are one class.
-  const texts = Array.from(distinct.keys(), String);
+  const texts = Array.from(firstRows, (row) => String(labels[row]));
   const ranks = new Map([...new Set(texts)].sort().map((text, rank) => [text, rank]));
-  const byCode = Int32Array.from(texts, (text) => ranks.get(text)!);
-  yield* forEachRange(codes.length, 1, (first, last) => {
-    for (let row = first; row < last; row++) codes[row] = byCode[codes[row]!]!;
-  });
-  return { strata: codes, strataCount: ranks.size };
+  const byCode = texts.map((text) => ranks.get(text)!);
+  return { strata: yield* decodeCodes(codes, byCode), strataCount: ranks.size };
 }
 
 /** Divides `order` into the rows of each class; without classes, into one stratum. `rows`: those of all hosts. */

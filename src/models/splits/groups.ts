@@ -2,10 +2,17 @@
 // neither depends on the order of the rows, or on their hosts:
 //
 //   totals of each group ─▶ merged on its owner ─▶ sorted over the hosts ─▶ greedy choice, host by host ─▶ back to the rows
-import { groupBy, incrementCount, sumBy } from '../../base/lists.ts';
+import { groupBy, incrementCount, listIndices, sumBy } from '../../base/lists.ts';
 import { mix } from '../../base/mix.ts';
-import { cellCost, forEachInSteps, type Steps } from '../../base/steps.ts';
+import {
+  cellCost,
+  forEachInSteps,
+  forEachRange,
+  mapInSteps,
+  type Steps,
+} from '../../base/steps.ts';
 import { areClasses, findShard, listStrata, type RowAttributes } from './attributes.ts';
+import { decodeCodes, encodeValues } from './equal-keys.ts';
 import { countDistinct, lookUp, mergeOnOwners, numberItems, sortOverHosts } from './peers.ts';
 import type { OrderedPeers } from './peers.ts';
 
@@ -25,19 +32,20 @@ export type GroupTotals = {
   readonly count: number;
   /** By class: its rows in all groups. */
   readonly classRows: readonly number[];
-  /** The group of each of this host's rows. */
+  /** The groups of this host's rows, and each row's index in that list. */
   readonly ids: Int32Array;
+  readonly codes: Int32Array;
 };
 
 /** This host's rows of each class that it has, and the rows of all hosts by class. */
 function* listClasses(attributes: RowAttributes) {
   const { peers } = findShard(attributes);
-  const order = attributes.groups!.map((_, row) => row);
+  const order = listIndices(attributes.groups!.length);
   if (peers.hosts === 1) {
     const strata = yield* listStrata(attributes.labels, order);
     return { strata: [...strata.entries()], classRows: strata.map(({ length }) => length) };
   }
-  const given = attributes.labels as (ArrayLike<number> & Iterable<number>) | undefined;
+  const given = attributes.labels as ArrayLike<number> | undefined;
   const isStratified =
     given &&
     areClasses(yield* countDistinct(peers, given), sumBy(yield* peers.gather(given.length)));
@@ -62,24 +70,42 @@ function mergeGroups(a: Group, b: Group): Group {
 }
 
 export function* sumGroups(attributes: RowAttributes): Steps<GroupTotals> {
-  const [{ peers }, { times }, ids] = [findShard(attributes), attributes, attributes.groups!];
+  const [{ peers }, { times }, groups] = [findShard(attributes), attributes, attributes.groups!];
   const { strata, classRows } = yield* listClasses(attributes);
-  const byId = new Map<number, Group>();
+  const { codes, firstRows } = yield* encodeValues(groups);
+  const ids = firstRows.map((row) => groups[row]!);
+  const own = yield* mapInSteps(ids.length, cellCost, (code): Group => {
+    return { id: ids[code]!, rows: 0, start: Infinity, classes: [] };
+  });
+  const counts = new Int32Array(ids.length);
   for (const [index, rows] of strata) {
-    yield* forEachInSteps(rows.length, cellCost, (i) => {
-      const row = rows[i]!;
-      const id = ids[row]!;
-      let group = byId.get(id);
-      if (group === undefined)
-        byId.set(id, (group = { id, rows: 0, start: Infinity, classes: [[index, 0]] }));
-      if (group.classes.at(-1)?.[0] !== index) group.classes.push([index, 0]);
-      group.classes.at(-1)![1] += 1;
-      group.rows += 1;
-      if (times && times[row]! < group.start) group.start = times[row]!;
+    const met: number[] = [];
+    yield* forEachRange(rows.length, 4, (first, last) => {
+      for (let i = first; i < last; i++) {
+        const row = rows[i]!;
+        const code = codes[row]!;
+        if (counts[code]!++ === 0) met.push(code);
+        if (times && times[row]! < own[code]!.start) own[code]!.start = times[row]!;
+      }
+    });
+    yield* forEachInSteps(met.length, cellCost, (i) => {
+      const code = met[i]!;
+      own[code]!.classes.push([index, counts[code]!]);
+      own[code]!.rows += counts[code]!;
+      counts[code] = 0;
     });
   }
-  const owned = [...(yield* mergeOnOwners(peers, byId, mergeGroups)).values()];
-  return { peers, owned, count: sumBy(yield* peers.gather(owned.length)), classRows, ids };
+  const byId = () => new Map(own.map((group) => [group.id, group]));
+  const owned =
+    peers.hosts === 1 ? own : [...(yield* mergeOnOwners(peers, byId(), mergeGroups)).values()];
+  return { peers, owned, count: sumBy(yield* peers.gather(owned.length)), classRows, ids, codes };
+}
+
+/** The value of each row's group, from whichever host has it in `byId`; otherwise 0. */
+function* spreadToRows({ peers, ids, codes }: GroupTotals, byId: ReadonlyMap<number, number>) {
+  const found = yield* lookUp(peers, byId, ids);
+  const values = yield* mapInSteps(ids.length, cellCost, (code) => found.get(ids[code]!) ?? 0);
+  return yield* decodeCodes(codes.slice(), values);
 }
 
 /** Uniform in [0, 1). No two groups have the same. */
@@ -90,9 +116,10 @@ const draw = (seed: number, { id }: Pick<Group, 'id'>) => mix(seed, id) / 2 ** 3
  * and equal class counts. The sizes are jittered for that order, so that the seed matters.
  */
 export function* balanceGroups(
-  { peers, owned, classRows, ids }: GroupTotals,
+  totals: GroupTotals,
   { folds, randomState }: Readonly<Record<'folds' | 'randomState', number>>,
 ): Steps<Int32Array> {
+  const { peers, owned, classRows } = totals;
   const total = sumBy(classRows);
   const order = yield* sortOverHosts(peers, owned, [
     (group) => -group.rows * (1 + draw(randomState, group)),
@@ -115,9 +142,7 @@ export function* balanceGroups(
       for (const [k, count] of classes) classSizes[k * folds + best]! += count;
     }),
   );
-  const [own, parts] = [yield* lookUp(peers, foldById, ids), new Int32Array(ids.length)];
-  yield* forEachInSteps(ids.length, cellCost, (row) => (parts[row] = own.get(ids[row]!)!));
-  return parts;
+  return yield* spreadToRows(totals, foldById);
 }
 
 /**
@@ -158,7 +183,7 @@ export function* drawGroups(
   totals: GroupTotals,
   { share, randomState }: Readonly<Record<'share' | 'randomState', number>>,
 ): Steps<Int32Array> {
-  const { peers, count, classRows, ids } = totals;
+  const { peers, count, classRows, ids, codes } = totals;
   const order = yield* sortOverHosts(peers, yield* interleaveClasses(totals, randomState), [
     ({ start }) => -start,
     ({ position }) => position,
@@ -179,8 +204,7 @@ export function* drawGroups(
       groups.reduce((a, b) => (b.rows < a.rows ? b : a));
     const candidates = yield* peers.gather(order.length > 0 ? [pickSmallest(order)] : []);
     const smallest = pickSmallest(candidates.flat());
-    return ids.map((id) => Number(id === smallest.id));
+    return codes.map((code) => Number(ids[code] === smallest.id));
   }
-  const own = yield* lookUp(peers, held, ids);
-  return ids.map((id) => own.get(id) ?? 0);
+  return yield* spreadToRows(totals, held);
 }

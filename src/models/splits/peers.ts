@@ -8,6 +8,7 @@ import { mix } from '../../base/mix.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import { type Steps } from '../../base/steps.ts';
 import { sortListInSteps } from '../../base/sort-in-steps.ts';
+import { encodeValues } from './equal-keys.ts';
 
 export type Peers = {
   readonly hosts: number;
@@ -58,10 +59,11 @@ function routeKeys({ hosts }: Peers, keys: Iterable<number>): number[][] {
   return lists;
 }
 
-export function* countDistinct(peers: Peers, values: Iterable<number>): Steps<number> {
-  const own = new Set(values);
-  const owned =
-    peers.hosts === 1 ? own : new Set((yield* peers.allToAll(routeKeys(peers, own))).flat());
+export function* countDistinct(peers: Peers, values: ArrayLike<number>): Steps<number> {
+  const { firstRows } = yield* encodeValues(values);
+  if (peers.hosts === 1) return firstRows.length;
+  const own = Array.from(firstRows, (row) => values[row]!);
+  const owned = new Set((yield* peers.allToAll(routeKeys(peers, own))).flat());
   return sumBy(yield* peers.gather(owned.size));
 }
 
@@ -140,8 +142,9 @@ export function* sortOverHosts<Item>(
   fields: readonly ((item: Item) => number)[],
 ): Steps<readonly Item[]> {
   const compare = (a: Item, b: Item) => {
-    for (const read of fields) {
-      const [x, y] = [read(a), read(b)];
+    for (let i = 0; i < fields.length; i++) {
+      const x = fields[i]!(a);
+      const y = fields[i]!(b);
       if (x !== y) return x < y ? -1 : 1;
     }
     return 0;

@@ -23,6 +23,7 @@ import {
 } from '../../../base/steps.ts';
 import { splitColumnNames } from '../../../data/load/sample-options.ts';
 import { joinColumnNames } from '../../../models/core/options/forms.ts';
+import { decodeCodes, encodeValues } from '../../../models/splits/equal-keys.ts';
 import type { Role } from './roles.ts';
 
 /** A non-negative weight for each row. */
@@ -196,22 +197,20 @@ export function requirePositiveWeight(weights: Float64Array): Float64Array {
 /** Numbers the groups in order of appearance. @throws ERR_CONFIG for a row without one */
 function* parseGroups(list: ArrayLike<unknown>): Steps<Int32Array> {
   const [{ read }, numbers] = [openList(list), new Map<string, number>()];
-  const [groups, byValue] = [new Int32Array(list.length), new Map<unknown, number>()];
-  yield* forEachInSteps(list.length, 2 * cellCost, (row) => {
+  const { codes, firstRows } = yield* encodeValues(list, read);
+  if (isNumberArray(list) && firstRows.every((row) => Number.isSafeInteger(list[row])))
+    return codes;
+  // Values with the same text, such as 1 and '1.0', are one group.
+  const groups = yield* mapInSteps(firstRows.length, 4 * cellCost, (code) => {
+    const row = firstRows[code]!;
     const value = toCell(read(row));
     if (value === null || value === undefined || !isCell(value)) {
       throw configError('groups must have a string or a number for each row', `none in row ${row}`);
     }
-    let group = byValue.get(value);
-    if (group === undefined) {
-      const name = trimZeroFraction(formatPlainCell(value, '.'));
-      group = numbers.get(name) ?? numbers.set(name, numbers.size).size - 1;
-      // A Date is never met twice.
-      if (typeof value !== 'object') byValue.set(value, group);
-    }
-    groups[row] = group;
+    const name = trimZeroFraction(formatPlainCell(value, '.'));
+    return numbers.get(name) ?? numbers.set(name, numbers.size).size - 1;
   });
-  return groups;
+  return yield* decodeCodes(codes, groups);
 }
 
 /** Days and months above 12 decide their order in a column, as in a file. Without any, the day comes first. */

@@ -77,8 +77,8 @@ export const evaluationProgram = definePeerProgram(
   },
 );
 
-/** Exchanges of a typical evaluation. */
-const exchanges = 12;
+/** The steps of a typical evaluation: workers exchange values after each. */
+const steps = 12;
 
 /** `batches`: the predictions of all rows, as `joinPredictions` returns them. `data`: any data set of the job. */
 export async function evaluateOnThreads(
@@ -95,8 +95,8 @@ export async function evaluateOnThreads(
     predicted: storeBatches(arena, batches, rows),
   };
   const [{ classes = [] } = {}] = batches.filter((batch) => batch.kind === 'classes');
-  const stepNs = estimateEvaluationNs(labelled, classes.length) / exchanges;
-  const request = { data, options, stepNs, steps: exchanges };
+  const stepNs = estimateEvaluationNs(labelled, classes.length) / steps;
+  const request = { data, options, stepNs, steps };
   const result = await evaluationProgram.runSteps(session, request);
   arena.release(mark);
   return result;
