@@ -73,7 +73,12 @@ async function measureUsedBytes(
   model: string,
   job: Parameters<typeof trainOn>[1],
 ): Promise<number> {
-  const host = new Host({ threads, loaders: 1, variant: 'release', pushTimeoutMs: 10_000 });
+  const host = new Host({
+    threads: job.threads ?? threads,
+    loaders: 1,
+    variant: 'release',
+    pushTimeoutMs: 10_000,
+  });
   const before = host.arena.mark();
   // The solvers of linear models give their memory back when their run has ended.
   let afterRun = 0;
@@ -113,6 +118,15 @@ longTest('mf keeps one copy of the item factors during holdout evaluation', () =
     assert.ok(more < 60e6, `${more} bytes more`);
   }),
 );
+
+test('on one thread, where tasks are plain calls, further steps take no further memory', () =>
+  withFolder(async (folder) => {
+    const data = writeRows(folder, { rows, each, columns: 20_000 });
+    const job = { data, threads: 1, tol: 1e-12, options: { method: 'descent' } };
+    const first = await measureUsedBytes('mlr', { ...job, maxIter: 1 });
+    const more = (await measureUsedBytes('mlr', { ...job, maxIter: 12 })) - first;
+    assert.ok(more < 2 ** 20, `${more} bytes more`);
+  }));
 
 const resolved = (model: string) => findModel(model) as unknown as LooseModel;
 

@@ -48,6 +48,13 @@ export const withSkipClock = (skip: () => void): object => ({ [skipClockKey]: sk
 export const skipClock = (ctx: Context<unknown>): void =>
   (Reflect.get(ctx, skipClockKey) as () => void)();
 
+const freeArraysKey = Symbol.for('perpetuum.freeArrays');
+
+export const withFreeArrays = (free: () => void): object => ({ [freeArraysKey]: free });
+
+/** Frees a worker's `array`s, as a new push does. For work that its thread does without one. */
+export const freeArrays = (ctx: object): void => (Reflect.get(ctx, freeArraysKey) as () => void)();
+
 /** What a run does for `walkPasses` in a user's program. */
 export type UserPasses = {
   /** True if `walkPasses` ends the run on request, since the program does not. */

@@ -25,7 +25,12 @@ import { runtimeScratch, programScratch } from './scratch.ts';
 import { toProgress } from './progress-values.ts';
 import { listHostWorkers, ledgerTable, type RunPlan } from './plan.ts';
 import { openShardedState } from './spaces.ts';
-import { withInternalKernels, withLink, withSupervisorCall } from '../program/internals.ts';
+import {
+  withFreeArrays,
+  withInternalKernels,
+  withLink,
+  withSupervisorCall,
+} from '../program/internals.ts';
 import type { FileRequest, Snapshot } from '../program/passes.ts';
 import type { AnyProgram, Context } from '../program/program.ts';
 
@@ -129,6 +134,7 @@ export function createContext(
     ...createSetup(plan),
     ...withInternalKernels(kernels),
     ...withLink(plan.cluster),
+    ...withFreeArrays(() => arrays.nextPush()),
     ...withSupervisorCall(actor.callSupervisor),
     arena,
     kernels: 'builtIn' in plan.program ? kernels : selectStableKernels(kernels),

@@ -22,6 +22,7 @@ import {
 } from '../../../engine/dataset/rows/blocks.ts';
 import { viewArray } from '../../../engine/memory/arrays.ts';
 import {
+  freeArrays,
   isScheduleReplicated,
   skipClock,
   withReplicableSchedule,
@@ -451,7 +452,7 @@ export class Solver<
     return callDirectly(steps, {
       findTask: (call) => {
         const task = this.#tasks.get(call.task);
-        return task && (() => task(worker as never, call));
+        return task && (() => (freeArrays(worker), task(worker as never, call)));
       },
       skipClock() {
         ctx.poll();
