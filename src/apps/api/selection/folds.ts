@@ -1,5 +1,11 @@
 // The folds of cross-validations and searches. Each fold has its part of the rows' metadata (row-metadata.ts).
-import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
+import {
+  mapInSteps,
+  cellCost,
+  forEachInSteps,
+  forEachRange,
+  type Steps,
+} from '../../../base/steps.ts';
 import { configError, SystemError, throwConfigError } from '../../../base/errors.ts';
 import { lookUpColumn } from '../../../data/cells/records.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
@@ -131,22 +137,27 @@ function* findCommonPositive(
   { weights }: RowValues,
 ) {
   const all = new Set<unknown>();
-  yield* forEachInSteps(labels.length, cellCost, (row) => {
-    if (all.size < 3 && !isMissing(labels[row])) all.add(labels[row]);
+  yield* forEachRange(labels.length, cellCost, (first, last) => {
+    for (let row = first; row < last && all.size < 3; row++)
+      if (!isMissing(labels[row])) all.add(labels[row]);
   });
-  const distinct = [...all];
-  if (distinct.length !== 2) return undefined;
-  const { classes } = indexLabels(distinct as Labels);
-  const [first, second] = classes;
+  if (all.size !== 2) return undefined;
+  const { classes } = indexLabels([...all] as Labels);
+  // A row's class, or 2 without one.
+  const sides = new Uint8Array(labels.length);
+  yield* forEachInSteps(labels.length, 4, (row) => {
+    sides[row] = labels[row] === classes[0] ? 0 : labels[row] === classes[1] ? 1 : 2;
+  });
   const counts: number[][] = [];
   for (const split of [undefined, ...splits]) {
-    const [rows, sums] = [split?.train, [0, 0] as [number, number]];
-    yield* forEachInSteps((rows ?? labels).length, 4, (i) => {
-      const row = rows ? rows[i]! : i;
-      if (labels[row] === first) sums[0] += weights?.[row] ?? 1;
-      else if (labels[row] === second) sums[1] += weights?.[row] ?? 1;
+    const [rows, sums] = [split?.train, new Float64Array(3)];
+    yield* forEachRange((rows ?? sides).length, 1, (first, last) => {
+      for (let i = first; i < last; i++) {
+        const row = rows ? rows[i]! : i;
+        sums[sides[row]!]! += weights?.[row] ?? 1;
+      }
     });
-    counts.push(sums.slice(0, classes.length));
+    counts.push([...sums.subarray(0, classes.length)]);
   }
   const choices = counts.map((rows) => choosePositiveClass(classes.map(String), rows));
   const isDisputed = new Set(choices).size > 1 && counts.flat().every(Boolean);
