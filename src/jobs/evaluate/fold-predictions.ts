@@ -80,10 +80,12 @@ export async function reduce<T>({ world }: Session, steps: (peers: Peers) => Ste
   return reduceOverHosts(world, steps);
 }
 
-function* reduceReport(peers: Peers, { predictions, truth, weights, groups }: FoldPredictions) {
+type ScoredFold = FoldPredictions & { readonly isBrief?: boolean };
+
+function* reduceReport(peers: Peers, { predictions, truth, ...labelled }: ScoredFold) {
   const rows = yield* reduceSum(peers, [truth.length]);
-  const { total } = yield* reduceWeights(peers, weights, rows);
-  const evaluator = createEvaluator(truth, { weights, groups, whole: { rows, total } });
+  const { total } = yield* reduceWeights(peers, labelled.weights, rows);
+  const evaluator = createEvaluator(truth, { ...labelled, whole: { rows, total } });
   let first = 0;
   for (const batch of predictions) {
     evaluator.add(batch, first);
@@ -98,7 +100,7 @@ export async function evaluateFolds(
   folds: readonly FoldPredictions[],
   { data, point }: { readonly data: Dataset; readonly point: OperatingPoint | undefined },
 ): Promise<HoldoutResult | undefined> {
-  async function createReport({ predictions: given, ...labelled }: FoldPredictions) {
+  async function createReport({ predictions: given, ...labelled }: ScoredFold) {
     const predictions = given.map((batch) => (point ? applyOperatingPoint(batch, point) : batch));
     const classes = given[0]?.kind === 'classes' ? given[0].classes.length : 0;
     if (session.world.size > 1 || !isEvaluatedOnThreads(session, labelled, { classes }))
@@ -113,7 +115,9 @@ export async function evaluateFolds(
   const metric = choosePrimaryMetric(metrics);
   const scores: number[] = [];
   for (const fold of folds) {
-    const own = folds.length === 1 ? report : await createReport(fold);
+    // The primary metric needs neither ranks nor a margin.
+    const brief = { ...fold, groups: undefined, isBrief: true };
+    const own = folds.length === 1 ? report : await createReport(brief);
     scores.push((own && extractMetrics(own)[metric]) ?? NaN);
   }
   const result = { metrics, report, folds: folds.length, metric, scores };

@@ -84,25 +84,35 @@ test('a large holdout is evaluated by the workers, unless memory is scarce', () 
     }
   }));
 
+/** A classifier of three classes that predicts the rows in turn, and its data. */
+function mockModel({ host: { arena } }, predict, truth) {
+  const [{ length }, classes] = [truth, ['0', '1', '2']];
+  const [x, target] = [arena.allocate(16 * length), arena.allocate(4 * length)];
+  arena.i32.set(truth, target / 4);
+  const blocks = [{ rows: length, nonzeros: 0, x, target, rowStart: 0, index: 0, value: 0 }];
+  let end = 0;
+  return {
+    model: { predict: (_, __, part) => predict(end, (end += part.rows)) },
+    trained: { facts: { classes }, tensors: [] },
+    data: { ...noData, rows: length, columns: 4, stride: 4, blocks, classes, labels: 'class' },
+  };
+}
+
 test('so are the predictions of a model, part by part', () =>
   withRuns(2, async (session, workers) => {
     const { predict, labelled, evaluate } = draw(4, rows, 3);
-    const { allocate, i32 } = session.host.arena;
-    const [x, target] = [allocate(16 * rows), allocate(4 * rows)];
-    i32.set(labelled.truth, target / 4);
-    const blocks = [{ rows, nonzeros: 0, x, target, rowStart: 0, index: 0, value: 0 }];
-    const shape = { rows, columns: 4, stride: 4, blocks, classes: ['0', '1', '2'] };
-    let end = 0;
-    const model = { predict: (_, __, part) => predict(end, (end += part.rows)) };
-    const trained = { facts: { classes: shape.classes }, tensors: [] };
-    const data = { ...noData, ...shape, labels: 'class' };
-    const { report } = await evaluateModel(
-      session,
-      model as never,
-      trained as never,
-      data as never,
-    );
+    const { model, trained, data } = mockModel(session, predict, labelled.truth);
+    const { report } = await evaluateModel(session, model, trained, data);
     assert.equal([report, workers], [evaluate(), [2]]);
+  }));
+
+test('a brief evaluation ranks no probabilities that a model returns unasked', () =>
+  withRuns(1, async (session) => {
+    const { predict, labelled, evaluate } = draw(4, 100, 3);
+    const { model, trained, data } = mockModel(session, predict, labelled.truth);
+    const { metrics } = await evaluateModel(session, model, trained, data, { isBrief: true });
+    assert.equal(Object.keys(metrics), ['accuracy', 'balancedAccuracy', 'macroF1']);
+    assert.is(metrics['accuracy'], evaluate()['accuracy']);
   }));
 
 test.run();

@@ -93,7 +93,7 @@ type EvaluationHooks = {
   readonly onCurves?: (result: ReportWithCurves) => void;
   /** The report is shown, so its margin must allow for groups and copies. */
   readonly isShown?: boolean;
-  /** Only on a single host. The report gets nothing that needs probabilities, or an order of the rows. */
+  /** Only on a single host. See `EvaluatedRows`. */
   readonly isBrief?: boolean;
   /** Memory limit in bytes for ranking the rows (AUC, average precision). */
   readonly maxBytes?: number;

@@ -38,6 +38,7 @@ export type EvaluatedRows = {
   readonly weights?: RowWeights;
   readonly groups?: RowGroups;
   readonly unknownClasses?: readonly string[] | undefined;
+  /** The report gets nothing that needs probabilities, or an order of the rows. */
   readonly isBrief?: boolean | undefined;
 };
 
@@ -73,7 +74,8 @@ export function createEvaluator(
           rows,
           groups,
         });
-        classes.add(predictions, first);
+        // A model may return probabilities or scores unasked.
+        classes.add(isBrief ? { best: predictions.best } : predictions, first);
       }
     },
     *end(peers) {
