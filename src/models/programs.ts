@@ -10,7 +10,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'copy-rows': async () => (await import('./core/holdout/copy-rows.ts')).copyRowsProgram,
   'hash-rows': async () => (await import('./core/holdout/duplicate-rows.ts')).hashRowsProgram,
   'leaking-groups': async () => (await import('./core/holdout/leaking-groups.ts')).leakingGroupsProgram,
-  'order-rows': async () => (await import('./core/holdout/order-rows.ts')).orderRowsProgram,
+  'order-rows': async () => (await import('#node-lazy/models/core/holdout/order-rows')).orderRowsProgram,
   'feature-counts': async () => (await import('./core/parallel/feature-counts.ts')).featureCountsProgram,
   'host-sums': async () => (await import('./core/parallel/host-sums.ts')).hostSumsProgram,
   'column-moments': async () => (await import('./core/parallel/moments.ts')).columnMoments,

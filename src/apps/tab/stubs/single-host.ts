@@ -1,4 +1,4 @@
-// Functions that have nothing to do in a browser, which is a single host and has no `--check`.
+// Functions that have nothing to do in a browser, which is a single host without threads or `--check`.
 import { unchecked, type BoundsChecker } from '../../../engine/runtime/bounds.ts';
 import type { Prefetcher } from '../../../engine/runtime/prefetcher.ts';
 import type * as ratings from '../../../models/factors/mf/redistribute.ts';
@@ -17,6 +17,7 @@ export const replicateRowValues: typeof forest.replicateRowValues = (_session, _
   Promise.resolve(at);
 
 export const isEvaluatedOnThreads = () => false;
+export const createRowOrderer = () => undefined;
 
 export const redistributionPhases = {};
 export const redistributeRatings: typeof ratings.redistributeRatings = function* () {};

@@ -7,7 +7,7 @@ import type { LooseModel, Session, TrainRequest } from '../model.ts';
 import { countSharePartitions } from '../parallel/partition-count.ts';
 import { takeSubsetOnThreads } from './subset.ts';
 import { createWaiter } from '../../../base/run-cooperatively.ts';
-import { createRowOrderer } from './order-rows.ts';
+import { createRowOrderer } from '#node/models/core/holdout/order-rows';
 
 export type CreateSplits = (attributes: RowAttributes) => Steps<readonly Split[]>;
 

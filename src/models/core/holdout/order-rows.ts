@@ -16,7 +16,7 @@ type Options = Readonly<Record<'rows' | 'keys' | 'strataCount', number>> & {
   readonly strata: number | undefined;
 };
 
-export const orderRowsProgram = defineTypedProgram({
+const program = defineTypedProgram({
   name: 'order-rows',
   tables: () => [],
   clocks: () => 1,
@@ -30,6 +30,8 @@ export const orderRowsProgram = defineTypedProgram({
     runToCompletion(placeKeyRange({ ...options, keys, strata }, range, buffers.positions));
   },
 });
+
+export const orderRowsProgram = { ...program, needsThreads: true };
 
 const rowNs = 30;
 /** Each range reads the keys of all rows, so further ones would mostly add work. */
