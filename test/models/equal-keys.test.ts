@@ -16,7 +16,8 @@ test('typed arrays, lists of numbers and mixed lists get the codes of a Map', ()
     for (const list of [[], numbers, mixed, ...typed]) {
       const expected = new Map([...new Set<unknown>(list)].map((value, code) => [value, code]));
       const { codes, firstRows } = runToCompletion(encodeValues(list));
-      assert.is(codes.join(), Array.from(list, (value) => expected.get(value)).join());
+      const wrong = Array.from(list).findIndex((value, row) => codes[row] !== expected.get(value));
+      assert.is(wrong, -1);
       assert.is(firstRows.length, expected.size);
       assert.ok(firstRows.every((row, code) => codes[row] === code && row >= code));
     }
