@@ -1,6 +1,9 @@
 // Evaluates predictions on the workers of one host. Each takes a share of the rows, as the hosts of a cluster do, so the
 // report is that of the main thread, to the last bit.
+import { sumBy } from '../../../base/lists.ts';
 import { splitRange } from '../../../base/ranges.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { forEachRange, type Steps } from '../../../base/steps.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import {
@@ -26,26 +29,28 @@ const hasFields = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Copies batches of the same form into the shared memory. Returns that form, with a `Column` for each array. */
-function storeBatches(arena: Arena, batches: readonly unknown[], rows: number): unknown {
+function* storeBatches(arena: Arena, batches: readonly unknown[], rows: number): Steps<unknown> {
   const [form] = batches;
   const type = detectArrayType(form);
   if (type !== undefined) {
     const parts = batches as readonly SharedArray[];
-    const length = parts.reduce((sum, part) => sum + part.length, 0);
-    const joined = allocateArray({ arena }, { type, length });
-    parts.reduce((first, part) => (joined.set(part, first), first + part.length), 0);
-    return { arrayType: type, at: joined.byteOffset, width: length / rows } satisfies Column;
+    const joined = allocateArray({ arena }, { type, length: sumBy(parts, ({ length }) => length) });
+    let end = 0;
+    for (const part of parts) {
+      yield* forEachRange(part.length, 1, (first, last) =>
+        joined.set(part.subarray(first, last), end + first),
+      );
+      end += part.length;
+    }
+    return { arrayType: type, at: joined.byteOffset, width: end / rows } satisfies Column;
   }
   if (!hasFields(form)) return form;
-  const store = (name: string) =>
-    storeBatches(
-      arena,
-      batches.map((batch) => (batch as Fields)[name]),
-      rows,
-    );
-  return Object.fromEntries(
-    Object.keys(form).flatMap((name) => (form[name] === undefined ? [] : [[name, store(name)]])),
-  );
+  const stored: Record<string, unknown> = {};
+  for (const name of Object.keys(form)) {
+    const fields = batches.map((batch) => (batch as Fields)[name]);
+    if (form[name] !== undefined) stored[name] = yield* storeBatches(arena, fields, rows);
+  }
+  return stored;
 }
 
 /** The stored form with views of some rows. */
@@ -88,16 +93,15 @@ export async function evaluateOnThreads(
   labelled: EvaluatedRows,
 ) {
   const [{ arena }, rows] = [session.host, labelled.truth.length];
-  const mark = arena.mark();
-  const options = {
-    rows,
-    labelled: storeBatches(arena, [labelled], rows),
-    predicted: storeBatches(arena, batches, rows),
-  };
+  const store = (parts: readonly unknown[]) =>
+    runCooperatively(storeBatches(arena, parts, rows), session.signal);
   const [{ classes = [] } = {}] = batches.filter((batch) => batch.kind === 'classes');
   const stepNs = estimateEvaluationNs(labelled, classes.length) / steps;
-  const request = { data, options, stepNs, steps };
-  const result = await evaluationProgram.runSteps(session, request);
-  arena.release(mark);
-  return result;
+  const mark = arena.mark();
+  try {
+    const options = { rows, labelled: await store([labelled]), predicted: await store(batches) };
+    return await evaluationProgram.runSteps(session, { data, options, stepNs, steps });
+  } finally {
+    arena.release(mark);
+  }
 }
