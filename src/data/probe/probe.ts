@@ -21,7 +21,7 @@ import { addHeaderHints } from './documents.ts';
 import { detectLibsvm, probeLibsvm } from '#readers/data/probe/libsvm';
 import { probeMtx } from '#readers/data/probe/mtx';
 import { probeRatings } from '#readers/data/probe/ratings';
-import { rejectForeignFormat, rejectUnknownFormat, detectTable } from './reject.ts';
+import { rejectForeignFormat, rejectUnknownFormat, detectTable } from '#readers/data/probe/reject';
 import { imageFormats, isImage, MAGIC_BYTES } from '../images/header.ts';
 import { hasOddQuotes, detectWrapping } from '../convert/detect-wrapping.ts';
 import { readFirstBytes, withBytes } from '../../base/files/bytes.ts';

@@ -12,7 +12,7 @@ import { callKernel, f32, f64, i32, u8, viewRecord } from '../core/solver/buffer
 import type { RowMasses } from '../core/solver/draw-rows.ts';
 import { selectBatch, type Batch } from '../core/solver/partition.ts';
 import { defineState, Solver, type TaskSteps } from '../core/solver/solver.ts';
-import { openSample, planSample } from './spilled-sample.ts';
+import { openSample, planSample } from '#node/models/clusters/spilled-sample';
 import { sumCluster } from './sparse-sums.ts';
 import {
   assignWorkBytes,

@@ -91,3 +91,8 @@ export const { createExchangeHelper } =
   stubModule<typeof import('../../../engine/runtime/exchange-helper.ts')>();
 export const { planReplication } =
   stubModule<typeof import('../../../engine/parameter-server/replicas/plan.ts')>();
+export const { poolLanes } = stubModule<typeof import('../../../jobs/search/lane-pool.ts')>();
+export const { openSample, planSample } =
+  stubModule<typeof import('../../../models/clusters/spilled-sample.ts')>();
+export const { trainOnForks } =
+  stubModule<typeof import('../../../models/core/train/fork-lanes.ts')>();

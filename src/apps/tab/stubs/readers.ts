@@ -10,6 +10,8 @@ export const { detectCorpus, probeBags, probeBow } =
 export const { detectLayout } = stubModule<typeof import('../../../data/probe/layout.ts')>();
 export const { detectLibsvm, probeLibsvm } =
   stubModule<typeof import('../../../data/probe/libsvm.ts')>();
+export const { detectTable, rejectForeignFormat, rejectUnknownFormat } =
+  stubModule<typeof import('../../../data/probe/reject.ts')>();
 export const { probeMtx } = stubModule<typeof import('../../../data/probe/mtx.ts')>();
 export const { probeRatings, probeTypedRatings } =
   stubModule<typeof import('../../../data/probe/ratings.ts')>();

@@ -3,12 +3,12 @@
 import { limits } from '../../../base/limits.ts';
 import { upTo } from '../../../base/lists.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
-import type { JobHost } from '../../../engine/supervisor/host.ts';
 import type { Session } from '../model.ts';
+import { trainOnForks } from '#node/models/core/train/fork-lanes';
+import type { Train } from './fork-lanes.ts';
 
 /** Of one training: its time, its mean number of workers, and the most bytes that it had allocated, with the data. */
 type Cost = Readonly<Record<'ms' | 'workers' | 'bytes', number>>;
-type Train<T> = (session: Session, index: number) => Promise<T>;
 
 /** The time that a new thread needs to start, and to compile a model's code. */
 const coldStartMs = 200;
@@ -32,66 +32,6 @@ function countLanes(session: Session, cost: Cost, remaining: number) {
   const byMemory = freeBytes / (cost.bytes + cost.workers * limits.threadBytes);
   const byThreads = session.host.threads / cost.workers;
   return Math.floor(Math.min(remaining, (remaining * cost.ms) / coldStartMs, byThreads, byMemory));
-}
-
-/** Holds back the messages of a training until `open`, so that their order does not depend on timing. */
-function createOutbox() {
-  let held: (() => void)[] | undefined = [];
-  return {
-    post: (send: () => void) => void (held ? held.push(send) : send()),
-    open() {
-      for (const send of held!) send();
-      held = undefined;
-    },
-  };
-}
-
-type Outbox = ReturnType<typeof createOutbox>;
-
-/** It keeps the session's world, which decides the partitions. */
-const moveSession = (session: Session, host: JobHost, { post }: Outbox): Session => ({
-  ...session,
-  host,
-  runProgram: undefined,
-  warn: (...args) => post(() => session.warn(...args)),
-  say: (...args) => post(() => session.say?.(...args)),
-  onTrial: (trial) => post(() => session.onTrial?.(trial)),
-  onProgress: (...args) => post(() => session.onProgress(...args)),
-  onEvent: (...args) => post(() => session.onEvent(...args)),
-});
-
-async function trainOnForks<T>(
-  session: Session,
-  { indices, lanes, goesOn }: { indices: readonly number[]; lanes: number; goesOn: () => boolean },
-  train: Train<T>,
-): Promise<T[]> {
-  const threads = Math.floor(session.host.threads / lanes);
-  const outcomes: { outbox: Outbox; result: Promise<T> }[] = [];
-  let hasFailed = false;
-  const work = async () => {
-    const host = session.host.fork!(threads);
-    while (outcomes.length < indices.length && !hasFailed && goesOn()) {
-      const outbox = createOutbox();
-      const result = train(moveSession(session, host, outbox), indices[outcomes.length]!);
-      outcomes.push({ outbox, result });
-      await result.catch(() => (hasFailed = true));
-    }
-    await host.close();
-  };
-  // A fork that cannot be opened leaves its work to the others.
-  const working = Promise.allSettled(upTo(lanes).map(work));
-  const results: T[] = [];
-  try {
-    // A lane adds its next outcome before this loop asks for it.
-    for (const { outbox, result } of outcomes) {
-      outbox.open();
-      results.push(await result);
-    }
-  } finally {
-    await working;
-  }
-  if (outcomes.length === 0) throw ((await working)[0] as PromiseRejectedResult).reason;
-  return results;
 }
 
 /** A fork has neither the checkpoints of its host, nor its files, nor its peers. */
