@@ -26,7 +26,12 @@ type Request = {
   readonly codes: readonly string[];
 };
 
-type FrequentValues = { readonly distinct: number; readonly texts: Map<string, number> };
+/** `values`: the most frequent first. `readCounts` maps them to their counts, which takes much longer than listing them. */
+type FrequentValues = {
+  readonly distinct: number;
+  readonly values: readonly string[];
+  readonly readCounts: () => Map<string, number>;
+};
 
 /** Most bytes of a value in a counter, without its text. This includes the tables that the counter has outgrown. */
 const VALUE_BYTES = 128;
@@ -78,14 +83,18 @@ async function countBucket(
   return ranked;
 }
 
-function decodeCounts({ lines, counts }: ValueList): Map<string, number> {
-  const [texts, strings] = [new Map<string, number>(), Buffer.from(lines).toString().split('\n')];
-  counts.forEach((count, i) => texts.set(strings[i]!, count));
-  if (texts.size === counts.length) return texts;
+function decodeCounts({ lines, counts }: ValueList): Omit<FrequentValues, 'distinct'> {
+  const text = Buffer.from(lines).toString();
+  const strings = text.split('\n', counts.length);
+  let texts: Map<string, number> | undefined;
+  const readCounts = () => {
+    if (texts !== undefined) return texts;
+    texts = new Map<string, number>();
+    for (const [i, value] of strings.entries()) incrementCount(texts, value, counts[i]);
+    return texts;
+  };
   // Invalid bytes may decode to the same text.
-  texts.clear();
-  counts.forEach((count, i) => incrementCount(texts, strings[i]!, count));
-  return texts;
+  return { values: text.includes('\ufffd') ? [...readCounts().keys()] : strings, readCounts };
 }
 
 async function countValues(session: Session, probes: Probes, request: Request) {
@@ -110,7 +119,7 @@ async function countValues(session: Session, probes: Probes, request: Request) {
         sumBy(passes, (pass) => pass[i]!.distinct),
       ),
     );
-    results.set(at, { distinct, texts: decodeCounts(top) });
+    results.set(at, { distinct, ...decodeCounts(top) });
   }
   return results;
 }

@@ -23,8 +23,9 @@ const hasRecurringValues = (column: ColumnStats): boolean =>
   countPresent(column) >= MIN_ROWS_PER_VALUE * (column.distinct ?? column.texts.size);
 
 /** The `limit` most frequent categories, in the order of their texts. */
-function keepMostFrequent(categories: readonly string[], { texts }: ColumnStats, limit: number) {
+function keepMostFrequent(categories: readonly string[], column: ColumnStats, limit: number) {
   if (categories.length <= limit) return categories;
+  const { texts } = column;
   const frequency = (text: string) => texts.get(text) ?? 0;
   const top = new Set(categories.toSorted((a, b) => frequency(b) - frequency(a)).slice(0, limit));
   return categories.filter((text) => top.has(text));
@@ -90,9 +91,19 @@ export async function admitManyCategories(
     unlisted.length > 0 ? await findFrequentValues(session, probes, request) : undefined;
   const admitted = new Set(candidates);
   const columns = profiled.columns.map((column) => {
-    const counted = { ...column, ...frequent?.get(column.at), many: false, dated: false };
+    const found = frequent?.get(column.at);
+    const counted: ColumnStats = {
+      ...column,
+      ...(found && { distinct: found.distinct }),
+      many: false,
+      dated: false,
+      get texts() {
+        return found?.readCounts() ?? column.texts;
+      },
+    };
     if (!admitted.has(column) || !(fixed ?? hasRecurringValues(counted))) return column;
-    types.set(column.at, { kind: 'category', categories: [...counted.texts.keys()].sort() });
+    const categories = [...(found?.values ?? column.texts.keys())].sort();
+    types.set(column.at, { kind: 'category', categories });
     return counted;
   });
   return { ...profiled, columns };
