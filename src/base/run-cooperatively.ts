@@ -70,9 +70,9 @@ export function createWaiter() {
     yield;
     return result!;
   }
-  async function run<T>(steps: Steps<T>): Promise<T> {
+  async function run<T>(steps: Steps<T>, signal?: AbortSignal): Promise<T> {
     for (;;) {
-      const step = await runCooperatively(runUntilBlocked(steps), undefined);
+      const step = await runCooperatively(runUntilBlocked(steps), signal);
       if (step.done === true) return step.value;
       await pending;
     }

@@ -40,6 +40,8 @@ import { checkRowLimit } from '../base/row-counts.ts';
 export type { LoadHost, LoadOptions } from './load/session.ts';
 export type { PreviewedSize, SizePreview } from './load/size-preview.ts';
 export { countBatchCells, type Column, type ColumnBatch } from './columns/batch.ts';
+export { listFirstRows, type LazyColumn } from './columns/taken.ts';
+export type { SimpleColumn } from './columns/transform.ts';
 export { createBatchStore, type ColumnTable } from './columns/store.ts';
 export { findColumns } from './table/find-columns.ts';
 export { listTableFiles } from './convert/table-files.ts';

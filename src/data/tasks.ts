@@ -22,6 +22,7 @@
 //   range    ratings               ------>    the same, without repeated pairs of some users
 //   update   a block of ratings    ------>    the block with the other hosts' merged pairs
 //   rows     entries of each row   ------>    blocks of rows
+//   gather   rows of a matrix      ------>    the rows in the arena
 //   batch    small tasks           ------>    their results
 //
 // All tasks and their results are listed first. Their types follow in the same order.
@@ -36,6 +37,7 @@ import type { ErrorCode } from '../base/errors.ts';
 import type { KeySelection } from './cells/sparse-keys.ts';
 import type { Message } from '../base/message.ts';
 import type {
+  ColumnOffset,
   ImageShape,
   RatingBlock,
   RatingNames,
@@ -73,6 +75,7 @@ export type LoaderTask =
   | RangeTask
   | UpdateTask
   | RowsTask
+  | GatherTask
   | { readonly kind: 'batch'; readonly tasks: readonly LoaderTask[] };
 
 /** Results by the kind of their task. */
@@ -107,6 +110,8 @@ type Results = {
   readonly range: RangeMerge | 'refused';
   readonly update: BlockStats;
   readonly rows: readonly Readonly<Record<'rows' | 'first' | 'nonzeros' | 'rowStart', number>>[];
+  /** False if a value is invalid. */
+  readonly gather: boolean;
   readonly batch: { readonly kind: 'batch'; readonly results: readonly LoaderResult[] };
 };
 
@@ -601,4 +606,28 @@ export type RowsTask = {
   readonly rows: number;
   readonly blockRows: number;
   readonly blockEntries: number;
+};
+
+/** Row-major values, and the address of their padded rows. `offsets` are subtracted. */
+export type DenseCopy = {
+  readonly values: Float64Array;
+  readonly columns: number;
+  readonly x: number;
+  readonly offsets: readonly ColumnOffset[];
+  readonly allowsNaN: boolean;
+};
+
+/** A matrix in CSR format, and the addresses of its copy, whose `rowStart` is complete. */
+export type SparseCopy = Pick<DenseCopy, 'values' | 'columns'> &
+  Readonly<Record<'rowStart' | 'index', Int32Array>> & {
+    readonly block: Pick<SampleBlock, 'rowStart' | 'index' | 'value'>;
+  };
+
+/** Writes a range of a copy's rows. `rows`: the row of the matrix for each of them, by default the same. */
+export type GatherTask = Range & {
+  readonly kind: 'gather';
+  /** Tells matrices apart: each message has new objects for their arrays. */
+  readonly matrix: number;
+  readonly copy: DenseCopy | SparseCopy;
+  readonly rows: Int32Array | undefined;
 };

@@ -221,6 +221,7 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
   'src/data/convert/tables/records.ts': ['src/models/anywhere/page/read-table.ts'],
   'src/data/parse/codes.ts': ['src/jobs/resolve/leakage.ts'],
   'src/data/parse/segment-words.ts': ['src/models/anywhere/words.ts'],
+  'src/data/parse/gather-rows.ts': ['src/apps/api/inputs/matrix-gather.ts'],
   'src/data/parse/run.ts': ['src/jobs/host/inline-host.ts'],
   'src/data/parse/thread.ts': ['src/jobs/host/inline-host.ts'],
   'src/data/parse/word.ts': ['src/models/anywhere/words.ts'],

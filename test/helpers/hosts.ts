@@ -1,26 +1,13 @@
 // Hosts for tests: small, on the release kernels, and always closed. A test file uses its hosts again as long as they
 // are in order, since a thread takes longer to start than most runs.
 import { test } from 'uvu';
-import type { Samples } from '../../src/engine/dataset/dataset.ts';
+import { noData } from '../../src/engine/dataset/dataset.ts';
 import type { RunRequest } from '../../src/engine/runtime/plan.ts';
 import type { AnyProgram } from '../../src/engine/program/program.ts';
 import type { Consistency } from '../../src/engine/parameter-server/freshness.ts';
 import { Host } from '../../src/engine/supervisor/host.ts';
 
-export const noData: Samples = {
-  kind: 'samples',
-  storage: 'f32',
-  rows: 0,
-  columns: 0,
-  stride: 0,
-  nonzeros: 0,
-  first: 0,
-  scale: 1,
-  base: 0,
-  classes: [],
-  columnNames: [],
-  blocks: [],
-};
+export { noData };
 
 const idle = new Map<string, Host>();
 test.after(async () => {

@@ -72,10 +72,10 @@ export type Column =
   | ListColumn;
 
 /** Some rows of a table. A column of the table that a batch lacks is missing in all its rows. */
-export type ColumnBatch = {
+export type ColumnBatch<C = Column> = {
   readonly rows: number;
   readonly names: readonly string[];
-  readonly columns: readonly Column[];
+  readonly columns: readonly C[];
 };
 
 /** The cells at which a batch is full. Each column has a fixed cost in each batch, so a wide table gets larger ones. */

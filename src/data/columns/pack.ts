@@ -18,7 +18,9 @@ const arrayTypes = {
 
 type ArrayReference = {
   readonly array: keyof typeof arrayTypes;
-  /** Offset from the first array. */
+  /** The index of the source that has the array; absent for one in the packed batch. */
+  readonly buffer?: number;
+  /** Offset from the first array, or in the source. */
   readonly at: number;
   readonly length: number;
 };
@@ -45,21 +47,26 @@ export function encodeUtf8(strings: readonly string[]): Utf8Strings {
   return { bytes: bytes.subarray(0, offsets.at(-1)), offsets };
 }
 
-/** Copies a batch into memory from `allocate`. */
+/** Copies a batch into memory from `allocate`. It only refers to the arrays that lie in `sources`. */
 export function packBatch<B extends ArrayBufferLike>(
-  batch: ColumnBatch,
+  batch: ColumnBatch<unknown>,
   allocate: (bytes: number) => B,
+  sources: readonly ArrayBufferLike[] = [],
 ): B {
-  const arrays: (readonly [NamedArray, number])[] = [];
+  const arrays = new Map<NamedArray, number>();
   let size = 0;
   const describe = (key: string, value: unknown): unknown => {
     if (key === 'dictionary' && Array.isArray(value)) return encodeUtf8(value as string[]);
     if (!ArrayBuffer.isView(value)) return value;
     const view = value as NamedArray;
-    const reference = { array: view[Symbol.toStringTag], at: size, length: view.length };
-    arrays.push([view, size]);
-    size += align(view.byteLength);
-    return reference;
+    const [array, { length }] = [view[Symbol.toStringTag], view];
+    const buffer = sources.indexOf(view.buffer);
+    if (buffer >= 0) return { array, buffer, at: view.byteOffset, length };
+    if (!arrays.has(view)) {
+      arrays.set(view, size);
+      size += align(view.byteLength);
+    }
+    return { array, at: arrays.get(view), length };
   };
   // The second argument is the result of `toJSON`, which a Buffer has.
   const json = JSON.stringify(batch, function (this: Record<string, unknown>, key) {
@@ -78,7 +85,10 @@ export function packBatch<B extends ArrayBufferLike>(
 }
 
 /** The batch in `packed`. Its arrays are views. */
-export function unpackBatch(packed: ArrayBufferLike): ColumnBatch {
+export function unpackBatch(
+  packed: ArrayBufferLike,
+  sources: readonly ArrayBufferLike[] = [],
+): ColumnBatch {
   const headerBytes = new Uint32Array(packed, 0, 1)[0]!;
   const start = align(4 + headerBytes);
   // Browsers do not decode shared memory.
@@ -87,8 +97,11 @@ export function unpackBatch(packed: ArrayBufferLike): ColumnBatch {
   const revive = (value: unknown): unknown => {
     if (typeof value !== 'object' || value === null) return value;
     if (Array.isArray(value)) return value.map(revive);
-    const { array, at, length } = value as Partial<ArrayReference>;
-    if (array) return new arrayTypes[array](packed as ArrayBuffer, start + at!, length);
+    const { array, buffer, at, length } = value as Partial<ArrayReference>;
+    if (array) {
+      const [memory, from] = buffer === undefined ? [packed, start + at!] : [sources[buffer], at];
+      return new arrayTypes[array](memory as ArrayBuffer, from, length);
+    }
     const fields = value as Record<string, unknown>;
     for (const key in fields) fields[key] = revive(fields[key]);
     return fields;

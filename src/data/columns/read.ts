@@ -4,6 +4,7 @@ import { openBuffered, type ByteSource, type SparseFile } from '../../base/files
 import { toDamagedFileError } from '../convert/errors.ts';
 import type { ColumnReader, RowChunk, TypedSource } from './source.ts';
 import { readStoredBatch } from './store.ts';
+import { resolveColumn } from './taken.ts';
 import { repeatText, simplifyColumn, sliceColumn, type SimpleColumn } from './transform.ts';
 
 /** Some rows of a table. Unused fields are undefined. */
@@ -26,7 +27,7 @@ function createBatchReader(names: readonly string[]): ColumnReader {
       const columns = names.map((name, i) => {
         const tags = listCells.has(name) ? byName.get(nameTagColumn(name)) : undefined;
         const column = isUsed(i) ? (tags ?? byName.get(name)) : undefined;
-        return column && sliceColumn(simplifyColumn(column), from, to);
+        return column && sliceColumn(simplifyColumn(resolveColumn(column)), from, to);
       });
       yield { rows: last - first, columns };
     },

@@ -1,16 +1,20 @@
 // Keeps the batches of a program's table for the passes of a load: in shared memory up to a limit, and the rest in a
 // temporary file.
 import { readExactly, withBytes } from '../../base/files/bytes.ts';
+import { sumBy } from '../../base/lists.ts';
 import type { Message } from '../../base/message.ts';
 import { createScratchFiles, writeScratchBytes } from '../convert/scratch.ts';
 import type { ColumnBatch } from './batch.ts';
 import { packBatch, unpackBatch } from './pack.ts';
+import { estimateTakenBytes, findSharedBuffers, resolveColumn, type LazyColumn } from './taken.ts';
 
 /** A packed batch: plain data that can be sent to a thread. */
 export type StoredBatch = {
   readonly rows: number;
   readonly bytes: number;
   readonly location: SharedArrayBuffer | { readonly path: string; readonly at: number };
+  /** The memory of its taken columns, whose cells count towards `bytes`. */
+  readonly sources?: readonly ArrayBufferLike[];
 };
 
 /** What a load must know about the file that batches were read from, to infer the same schema as from the file. */
@@ -46,8 +50,13 @@ type StoreOptions = {
   readonly directory?: string | undefined;
 };
 
-export function readStoredBatch({ location, bytes }: StoredBatch): ColumnBatch {
-  if (!('path' in location)) return unpackBatch(location);
+/** It may have taken columns: see `resolveColumn`. */
+export function readStoredBatch({
+  location,
+  bytes,
+  sources,
+}: StoredBatch): ColumnBatch<LazyColumn> {
+  if (!('path' in location)) return unpackBatch(location, sources);
   const packed = withBytes(location.path, (file) => readExactly(file, location.at, bytes));
   return unpackBatch(packed.buffer);
 }
@@ -69,15 +78,30 @@ export function createBatchStore({ memoryBytesMax = Infinity, directory }: Store
      * Copies a batch, so its arrays can be reused at once. Returns a promise if the batch goes to the file: await it
      * before the next call. @throws ERR_LIMIT if the disk is full
      */
-    add(batch: ColumnBatch): Promise<void> | undefined {
+    add(batch: ColumnBatch<LazyColumn>): Promise<void> | undefined {
       const { rows } = batch;
       if (rows === 0) return undefined;
       if (memoryBytes >= memoryBytesMax) {
-        const packed = packBatch(batch, (bytes) => new ArrayBuffer(bytes));
-        return append(rows, packed);
+        const resolved = { ...batch, columns: batch.columns.map(resolveColumn) };
+        return append(
+          rows,
+          packBatch(resolved, (bytes) => new ArrayBuffer(bytes)),
+        );
       }
-      const location = packBatch(batch, (bytes) => new SharedArrayBuffer(bytes));
-      batches.push({ rows, bytes: location.byteLength, location });
+      const shared = batch.columns.map(findSharedBuffers);
+      const columns = batch.columns.map((column, i) =>
+        shared[i] ? column : resolveColumn(column),
+      );
+      const sources = [...new Set(shared.flatMap((buffers) => buffers ?? []))];
+      const location = packBatch(
+        { ...batch, columns },
+        (bytes) => new SharedArrayBuffer(bytes),
+        sources,
+      );
+      const taken = sumBy(columns, (column) =>
+        column.type === 'taken' ? estimateTakenBytes(column) : 0,
+      );
+      batches.push({ rows, bytes: location.byteLength + taken, location, sources });
       memoryBytes += location.byteLength;
       return undefined;
     },

@@ -230,7 +230,10 @@ export function takeRows(
 export function compactColumn(column: SimpleColumn): SimpleColumn {
   if (column.type !== 'strings') return column;
   const [from, used] = [toUtf8(column), [] as number[]];
-  const places = new Int32Array(countEntries(column));
+  // A short column of a long dictionary must not take time for all entries.
+  const entries = countEntries(column);
+  const places: Record<number, number> =
+    entries > 64 * column.codes.length ? {} : new Int32Array(entries);
   const codes = column.codes.map((code) =>
     code < 0 ? -1 : (places[code] ||= used.push(code)) - 1,
   );

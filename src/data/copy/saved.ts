@@ -2,6 +2,7 @@
 import type { Range } from '../../base/ranges.ts';
 import type { SavedValues } from '../columns/source.ts';
 import { readStoredBatch } from '../columns/store.ts';
+import { resolveColumn } from '../columns/taken.ts';
 import { sliceColumn, type SimpleColumn } from '../columns/transform.ts';
 import type { Session } from '../load/session.ts';
 import type { Probe } from '../probe/shapes.ts';
@@ -33,7 +34,9 @@ export function listSavedBatches(session: Session, { path, values, dataLine }: P
     const skipped = names === undefined && i === 0 ? dataLine - 1 : 0;
     const read = async () => {
       const location = { path: await fetchSavedBytes(session, saved, { first, last }), at: first };
-      const { columns } = readStoredBatch({ rows, bytes: last - first, location });
+      const columns = readStoredBatch({ rows, bytes: last - first, location }).columns.map(
+        resolveColumn,
+      );
       return columns.map((column) => sliceColumn(column as SimpleColumn, skipped, rows));
     };
     return { rows: rows - skipped, read };

@@ -21,6 +21,7 @@ import type { CopyRules, ProfileRules, TableRules, WordsRules } from './rules.ts
 import { formatExcerpt, probeTyped, readChunkList } from '../probe/typed.ts';
 import { parseErrorCode } from './codes.ts';
 import { probeFile } from '../probe/probe.ts';
+import { runGatherTask } from '#node/data/parse/gather-rows';
 import { insertIds } from './ids.ts';
 import { createWordTable } from './text.ts';
 import { formatReadError } from '../convert/unreadable.ts';
@@ -160,6 +161,7 @@ const handlers: { readonly [Task in LoaderTask as Task['kind']]: TaskHandler<Tas
   range: (thread, task) => mergeUserRange(thread, task, () => throwIfCancelled(task.control)),
   update: updateRatings,
   rows: partitionRows,
+  gather: runGatherTask,
   ids: insertIds,
   split: splitCounts,
   texts: (_, task) => addTextCounts(task),

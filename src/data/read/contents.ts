@@ -6,7 +6,7 @@ import { limits } from '../../base/limits.ts';
 import { formatBytes } from '../../base/format.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import { didYouMean } from '../../base/suggest.ts';
-import type { Column } from '../columns/batch.ts';
+import type { LazyColumn } from '../columns/taken.ts';
 import type { TableOrigin } from '../columns/store.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import type { LoadOptions } from '../load/session.ts';
@@ -24,7 +24,7 @@ export type TableBatch = {
   readonly rows: number;
   openValues(field: number): (row: number) => Value;
   /** For a dense table: some rows of a field, as the file has them. */
-  readonly takeCells?: (field: number, rows: Int32Array, isExact?: boolean) => Column;
+  readonly takeCells?: (field: number, rows: Int32Array, isExact?: boolean) => LazyColumn;
   /** For a sparse table: the nonzero features, by field. */
   readonly entries?: {
     readonly rowStart: Int32Array;

@@ -3,7 +3,6 @@
 import { assert } from '../../base/assert.ts';
 import { sumBy } from '../../base/lists.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
-import { takeRows } from '../columns/transform.ts';
 import { requireRows } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import type { Probes } from '../probe/shapes.ts';
@@ -118,7 +117,7 @@ function openSpan(
       const shift = (first: number) =>
         first === 0 ? selected : selected.map((row) => first + row);
       return parsedAt === undefined
-        ? takeRows(declared!.columns[field]!, shift(declared!.first))
+        ? { type: 'taken', source: declared!.columns[field]!, rows: shift(declared!.first) }
         : parsed!.takeCells!(parsedAt, shift(parsed!.first), isExact);
     },
   };

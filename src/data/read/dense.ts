@@ -107,11 +107,12 @@ function* openBatches(
         ulps: (columns[fields.length + field] as NumberColumn).values,
       }),
     takeCells(field, selected, isExact) {
-      const column = takeRows(columns[field]!, selected);
       const ulps = (columns[fields.length + field] as NumberColumn).values;
+      if (!isExact || ulps.length === 0)
+        return { type: 'taken', source: columns[field]!, rows: selected };
+      const column = takeRows(columns[field]!, selected);
       const numbers = column.type === 'strings' ? column.numbers : column.values;
-      if (isExact && ulps.length > 0)
-        selected.forEach((row, i) => (numbers![i] = addUlps(numbers![i]!, ulps[row])));
+      selected.forEach((row, i) => (numbers![i] = addUlps(numbers![i]!, ulps[row])));
       return column;
     },
   });

@@ -451,6 +451,22 @@ export type Corpus = {
 /** A data set that a model can train on. */
 export type Dataset = Samples | Ratings | Corpus;
 
+/** For a run whose program reads no rows. */
+export const noData: Samples = {
+  kind: 'samples',
+  storage: 'f32',
+  rows: 0,
+  columns: 0,
+  stride: 0,
+  nonzeros: 0,
+  first: 0,
+  scale: 1,
+  base: 0,
+  classes: [],
+  columnNames: [],
+  blocks: [],
+};
+
 /** Number of samples, ratings or documents in the whole data set. */
 export function countRecords(data: Dataset): number {
   if (data.kind === 'corpus') return data.documents;

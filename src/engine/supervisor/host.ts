@@ -108,6 +108,8 @@ export type JobHost = Pick<
   readonly meters?: Meters | undefined;
   /** Undefined if the host has no workers for tasks. */
   getTaskPool(): TaskPool | undefined;
+  /** The jobs that share the main thread at this time, with this one. */
+  readonly countOpenJobs?: () => number;
   /** Opens another host with a copy of the memory, at the same addresses. The caller leaves it `threads` of its own, and closes it. */
   readonly fork?: ((threads: number) => JobHost) | undefined;
 } & Partial<

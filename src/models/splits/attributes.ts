@@ -1,6 +1,5 @@
 // What the splitter knows about rows, and what it returns.
 import { isFloat32Array, isInt32Array } from '../../base/built-ins.ts';
-import { listIndices } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
 import { decodeCodes, encodeValues } from './equal-keys.ts';
 import { singleHostPeers, type OrderedPeers } from './peers.ts';
@@ -50,7 +49,10 @@ export const findShard = ({ rows, shard }: RowAttributes): RowShard =>
   shard ?? { peers: singleHostPeers, own: { first: 0, last: rows } };
 
 /** Row indices, ascending. Reading `train` may list its rows anew, so keep those of only one fold at a time. */
-export type Split = { readonly train: Int32Array; readonly holdout: Int32Array };
+export type Split = Readonly<Record<'train' | 'holdout', Int32Array>> & {
+  /** If set, `train` has all rows but those of `holdout`. */
+  readonly isComplete?: true;
+};
 
 /** The attributes of some rows, without their cells. */
 export function selectAttributes(
@@ -75,10 +77,14 @@ export function* filterRowsInSteps(
   rows: Int32Array | number,
   holds: (row: number) => boolean,
 ): Steps<Int32Array> {
-  const matches = typeof rows === 'number' ? listIndices(rows) : rows.slice();
+  const listed = typeof rows === 'number' ? undefined : rows;
+  const matches = new Int32Array(listed?.length ?? (rows as number));
   let count = 0;
   yield* forEachRange(matches.length, cellCost, (first, last) => {
-    for (let at = first; at < last; at++) if (holds(matches[at]!)) matches[count++] = matches[at]!;
+    for (let at = first; at < last; at++) {
+      const row = listed ? listed[at]! : at;
+      if (holds(row)) matches[count++] = row;
+    }
   });
   return matches.slice(0, count);
 }

@@ -132,6 +132,17 @@ export function splitAt(parts: Int32Array, held: number): Split {
   return { train, holdout };
 }
 
+/** The rows below `count` that are not among the ascending `held` ones. */
+function listOtherRows(held: Int32Array, count: number): Int32Array {
+  const others = new Int32Array(count - held.length);
+  // Without branches, which would be unpredictable.
+  for (let row = 0, next = 0; row - next < others.length; row++) {
+    others[row - next] = row;
+    next += Number(next < held.length && held[next] === row);
+  }
+  return others;
+}
+
 /**
  * Holds out each of `count` parts in turn. The training rows of a split are listed when they are read, and only the last
  * list is kept: those of all folds would take rows × folds of memory.
@@ -142,13 +153,17 @@ function splitAtEach(parts: Int32Array, count: number): Split[] {
   for (let part = 1; part <= count; part++) starts[part]! += starts[part - 1]!;
   for (let row = parts.length - 1; row >= 0; row--) rows[--starts[parts[row]!]!] = row;
   let last: { readonly part: number; readonly train: Int32Array } | undefined;
-  return upTo(count).map((part) => ({
-    get train() {
-      if (last?.part !== part) last = { part, train: splitAt(parts, part).train };
-      return last.train;
-    },
-    holdout: rows.subarray(starts[part], starts[part + 1]),
-  }));
+  return upTo(count).map((part) => {
+    const holdout = rows.subarray(starts[part], starts[part + 1]);
+    return {
+      get train() {
+        if (last?.part !== part) last = { part, train: listOtherRows(holdout, rows.length) };
+        return last.train;
+      },
+      holdout,
+      isComplete: true,
+    };
+  });
 }
 
 /** Tests each period after the first, by a model that is trained on the earlier ones. */

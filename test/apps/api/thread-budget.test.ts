@@ -131,7 +131,7 @@ test('crossValidate: row objects are converted once, and give the models of sepa
   for (const [seed, odd] of oddCells.entries()) {
     const { below, uniform: draw } = createPrng(seed);
     const rows = upTo(90).map((i) => ({
-      size: below(9) === 0 ? null : draw(),
+      size: below(9) === 0 || i < 5 ? null : draw(),
       city: i === 50 ? odd : below(9) === 0 ? null : `city ${below(3 + (i >> 4))}`,
       isNew: below(9) === 0 ? undefined : below(2) === 0,
       label: [below(2) === 0, below(2), `class ${below(3)}`][seed % 3]!,

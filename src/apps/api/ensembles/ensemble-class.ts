@@ -15,6 +15,7 @@ import { getEstimator, registerEstimator } from '../fitted/fitted-params.ts';
 import type { Fitted } from '../fitted/fitted.ts';
 import { captureRowOptions } from '../inputs/capture-input.ts';
 import { createLabelMetadata, isLabelMatrix } from '../inputs/labels.ts';
+import { areRowsPrivate } from '../selection/private-rows.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
 import type { MetadataOptions } from '../inputs/row-values.ts';
 import { metadataKeys } from '../inputs/roles.ts';
@@ -223,8 +224,10 @@ export function defineEnsemble<Params, Class>(typed: EnsembleSpec<Params>): Clas
       const params = omitUndefined({ ...given, threads, signal, positive }) as EnsembleParams;
       const fit = { estimator, task: spec.task, params, call: captureRowOptions(call) };
       const model = await withCallerStack(() =>
-        withCapturedRows(estimator, { X, y, signal }, (rows, labels) =>
-          fitEnsemble(spec, { ...fit, X: rows, y: labels }, given),
+        withCapturedRows(
+          estimator,
+          { X, y, signal, isPrivate: areRowsPrivate(estimator, {}) },
+          (rows, labels) => fitEnsemble(spec, { ...fit, X: rows, y: labels }, given),
         ),
       );
       return registerEstimator(model, new Ensemble(given));

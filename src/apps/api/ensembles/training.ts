@@ -27,13 +27,14 @@ import {
   selectPart,
   type FoldPart,
 } from '../selection/folds.ts';
+import { drawFolds } from '../selection/draw-folds.ts';
 import type { SplitRules } from '../selection/split-rules.ts';
 import { describeMember } from './member-models.ts';
 import { listLabels, nameClasses } from './member-outputs.ts';
 import { createClassFinder } from '../../../data/cells/answers.ts';
 import { routeMetadata, type RowMetadata } from '../inputs/row-metadata.ts';
 import { unwrapSearch } from '../fitted/library-model.ts';
-import type { Split } from '../../../models/splits/attributes.ts';
+import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
 
 /** An estimator, or a fitted model, which is used as it is. */
 export type Part = {
@@ -269,14 +270,19 @@ export function findTwoClasses(targets: Float64Array, rows: Int32Array): Set<num
 }
 
 /** The folds of the rows that count, so that a skipped row moves no other. Folds that the caller gives are those of all rows. */
-function* createCountedFolds(training: Training, targets: Float64Array) {
+function* createCountedFolds(
+  training: Training,
+  targets: Float64Array,
+  order: RowAttributes['order'],
+) {
   const { estimator, features: X, y, given: metadata, params } = training;
   const { cv, shuffle, gap, randomState, signal } = params;
   const options = { cv, shuffle, gap, randomState, signal } as FoldOptions;
   if (typeof cv === 'object' || !targets.includes(NaN))
-    return yield* createFolds(estimator, { X, y, metadata }, options);
+    return yield* createFolds(estimator, { X, y, metadata, order }, options);
   const kept = listIndices(targets.length).filter((row) => !Number.isNaN(targets[row]));
-  const folds = yield* createFolds(estimator, yield* selectPart({ X, y, metadata }, kept), options);
+  const part = yield* selectPart({ X, y, metadata }, kept);
+  const folds = yield* createFolds(estimator, { ...part, order }, options);
   const restore = (rows: Int32Array) => rows.map((row) => kept[row]!);
   const splits = folds.splits.map((split) => ({
     ...(split.counts && { counts: split.counts }),
@@ -311,13 +317,14 @@ export async function* iterateFolds(
   { storesModels = false, predict }: { storesModels?: boolean; predict?: PredictMember } = {},
 ): AsyncGenerator<HeldOutFold> {
   const { members, features: X, all, params, classes } = training;
-  const { signal } = params;
   const fullModels = members.map(({ model }) => model);
   if (areAllFrozen(members)) {
     yield { models: fullModels, X, metadata: all, rows: listIndices(countRows(X)) };
     return;
   }
-  const folds = await runCooperatively(createCountedFolds(training, targets), signal);
+  const folds = await drawFolds([training.estimator, X], params, (order) =>
+    createCountedFolds(training, targets, order),
+  );
   const isTrainable = folds.splits.map(
     ({ train }) => classes.length === 0 || findTwoClasses(targets, train).size > 1,
   );

@@ -64,6 +64,7 @@ type PoolOptions = {
 function createHostCache({ cores, idleMs, unusedBytes = 0 }: PoolOptions) {
   const idle = new Map<Host, NodeJS.Timeout>();
   const leases = new WeakMap<Host, Lease>();
+  let lent = 0;
 
   const end = async (host: Host): Promise<void> => {
     clearTimeout(idle.get(host));
@@ -108,6 +109,7 @@ function createHostCache({ cores, idleMs, unusedBytes = 0 }: PoolOptions) {
   /** All jobs of a call get hosts of one capacity, so that each can reuse the threads of any other. */
   const lend = (request: HostRequest, capacity = request.share?.total ?? request.threads) => {
     const host = acquire(request, capacity);
+    lent += 1;
     const { borrowed, revoke } = borrowHost(host, request.share?.cores);
     const fork = (threads: number): JobHost => {
       const other = lend({ ...request, threads }, capacity);
@@ -115,10 +117,11 @@ function createHostCache({ cores, idleMs, unusedBytes = 0 }: PoolOptions) {
       return { ...other.host, close: other.giveBack };
     };
     const giveBack = () => {
+      lent -= 1;
       revoke();
       return release(host, request);
     };
-    return { host: { ...borrowed, fork }, giveBack };
+    return { host: { ...borrowed, fork, countOpenJobs: () => lent }, giveBack };
   };
 
   return { lend, endIdle: () => Promise.all([...idle.keys()].map(end)) };

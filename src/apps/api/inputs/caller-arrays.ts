@@ -1,6 +1,12 @@
 // Copies a caller's arrays, or with `copy: false` watches them for changes while they are read.
-import { isFloat32Array, isFloat64Array } from '../../../base/built-ins.ts';
+import {
+  isArrayBuffer,
+  isFloat32Array,
+  isFloat64Array,
+  readArrayTag,
+} from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { reportGarbage } from '../../../base/free.ts';
 
 const sampledValues = 256;
 
@@ -31,6 +37,30 @@ export const copyArray = <T>(values: ArrayLike<T>): ArrayLike<T> =>
   ArrayBuffer.isView(values)
     ? (Float64Array.prototype.slice.call(values) as never)
     : values && Array.from(values);
+
+/** The arrays of `createSharedArray` that workers can read, each with its number. */
+export const sharedCopies = new WeakMap<object, number>();
+let copyCount = 0;
+
+/** A typed array, `offset` bytes into its buffer. Workers can read it unless it has 4 GiB, which no message can refer to. */
+export function createSharedArray(Type: Float64ArrayConstructor, length: number, offset = 0) {
+  const bytes = offset + length * Type.BYTES_PER_ELEMENT;
+  const buffer = new (bytes < 2 ** 32 ? SharedArrayBuffer : ArrayBuffer)(bytes);
+  // Earlier ones are freed as other arrays would be.
+  reportGarbage(bytes);
+  const array = new Type(buffer, offset, length);
+  if (!isArrayBuffer(buffer)) sharedCopies.set(array, copyCount++);
+  return array;
+}
+
+/** `copyArray`, but a typed array goes to shared memory. V8 writes that byte by byte unless both sides are aligned alike. */
+export function shareArray(values: ArrayLike<number>): ArrayLike<number> {
+  if (!isNumberArray(values)) return copyArray(values);
+  const Type = Reflect.get(globalThis, readArrayTag(values)!) as Float64ArrayConstructor;
+  const copy = createSharedArray(Type, values.length, values.byteOffset % 8);
+  copy.set(values);
+  return copy;
+}
 
 export const isFloats = (values: unknown) => isFloat32Array(values) || isFloat64Array(values);
 

@@ -1,5 +1,7 @@
 // A call reads arrays as they were at the call, so it copies them before it returns. Checks and conversions, which take
 // much longer, follow in time slices. Row objects and streams are not copied here: tables/collect.ts reads them.
+import { attempt } from '../../../base/attempt.ts';
+import { limits } from '../../../base/limits.ts';
 import { copyFloats } from '../../../base/lists.ts';
 import { isFloat32Array, isInt32Array } from '../../../base/built-ins.ts';
 import { isPlain } from '../../../data/cells/records.ts';
@@ -8,6 +10,7 @@ import { copyArray, isFloats } from './caller-arrays.ts';
 import type { InputData } from './input-types.ts';
 import {
   copyMatrix,
+  countStoredNumbers,
   flattenRows,
   isFlat,
   isFlatMatrix,
@@ -25,7 +28,8 @@ import { copyOptions } from '../options/resolve-options.ts';
 import { startSlice } from '../../../base/run-cooperatively.ts';
 import { keepSplitPart } from './split-parts.ts';
 
-type CopyOption = { readonly copy?: boolean | undefined };
+/** `isPrivate`: no user's code gets the copy, so a large matrix goes to memory that workers can read. */
+type CopyOption = Readonly<Partial<Record<'copy' | 'isPrivate', boolean | undefined>>>;
 
 /** Copies that only the library holds. A nested call need not copy them again. */
 const captured = new WeakSet<object>();
@@ -39,10 +43,10 @@ function copyColumns(columns: object): object {
   return Object.defineProperties({}, fields);
 }
 
-function copyData(data: object): object {
+function copyData(data: object, isShared: boolean): object {
   if (isList(data)) return copyArray(data);
   if (isStream(data) || isArrowBatch(data)) return data;
-  if (isMatrix(data)) return copyMatrix(data);
+  if (isMatrix(data)) return copyMatrix(data, isShared);
   return isPlain(data) ? copyColumns(data) : data;
 }
 
@@ -56,13 +60,16 @@ export function captureLabels<Labels>(labels: Labels, { copy }: CopyOption = {})
 }
 
 /** The arrays of a call's data as they are now. A list of numeric rows becomes a flat matrix. */
-export function captureData<Data>(data: Data, { copy }: CopyOption = {}): Data {
+export function captureData<Data>(data: Data, { copy, isPrivate }: CopyOption = {}): Data {
   if (copy === false || typeof data !== 'object' || data === null || captured.has(data))
     return data;
   startSlice();
   const isRowList = Array.isArray(data) && typeof data[0] === 'object' && isMatrix(data);
+  const isShared =
+    isPrivate === true &&
+    attempt(() => isMatrix(data) && countStoredNumbers(data) > limits.capturedNumbers) === true;
   // Invalid rows are left to the loader, which reports their place.
-  const result = isRowList ? (flattenRows(data) ?? data) : copyData(data);
+  const result = isRowList ? (flattenRows(data, isShared) ?? data) : copyData(data, isShared);
   if (result === data) return data;
   captured.add(result);
   return keepSplitPart(data, result as Data);

@@ -14,6 +14,7 @@ import {
   isFlat,
   checkFlatLength,
 } from './matrix.ts';
+import { findSource } from './row-selection.ts';
 import { isMatrix, isRows, type AnyRow } from './rows.ts';
 import {
   countRows,
@@ -126,11 +127,10 @@ export function* openDenseRows(
   const width = countMatrixColumns(X);
   if (!isFlat(X)) return open(width, (row) => X[row]);
   checkFlatLength(X);
-  return {
-    rows: countRows(X),
-    width,
-    copyRow: (row, into, at) => copyCells(X.data, row * width, width, row, into, at),
-  };
+  const { source, rows } = findSource(X);
+  const copyRow: DenseRows['copyRow'] = (row, into, at) =>
+    copyCells(source.data, (rows?.[row] ?? row) * width, width, row, into, at);
+  return { rows: countRows(X), width, copyRow };
 }
 
 /** A copy of the rows, with NaN for missing values. @throws ERR_CONFIG */

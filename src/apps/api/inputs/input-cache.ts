@@ -16,6 +16,8 @@ import {
   type Reload,
 } from './input-data.ts';
 import { findThreadShare } from '../hosts/thread-budget.ts';
+import { isGatheredOnWorkers } from './matrix-gather.ts';
+import { isMatrix } from './rows.ts';
 import { markCaptured } from './capture-input.ts';
 import { withExitStack } from '../../../base/exit-stack.ts';
 
@@ -43,6 +45,8 @@ export function createInputCache() {
   const room = { bytes: limits.searchCopyBytes };
   return ({ X, y }: { readonly X: object; readonly y: unknown }): void => {
     markCaptured(X);
+    // A snapshot would be copied by the main thread.
+    if (isMatrix(X) && isGatheredOnWorkers(X)) return;
     cachesByRows.set(X, { y, snapshots: new Map(), room });
   };
 }

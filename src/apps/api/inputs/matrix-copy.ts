@@ -11,12 +11,18 @@ import type { ColumnOffset, SampleBlock, Samples } from '../../../engine/dataset
 import type { Range } from '../../../base/ranges.ts';
 import type { KernelContext } from '../../../engine/dataset/rows/row-index.ts';
 import type { Rounder } from '../../../data/cells/thresholds.ts';
-import { copyArray, isFloats } from './caller-arrays.ts';
+import type { GatherTask } from '../../../data/tasks.ts';
+import { copyArray, isFloats, isNumberArray } from './caller-arrays.ts';
+import { gatherHere, isGathered, type Gather } from './matrix-gather.ts';
+import { packSelection } from './pack-rows.ts';
+import { findSource } from './row-selection.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import {
+  countEntries,
   countMatrixColumns,
   countMatrixRows,
+  findStoredValues,
   isFlat,
   isSparse,
   type FlatMatrix,
@@ -37,6 +43,8 @@ type CopyPlan = {
   readonly sharesOnes?: boolean | undefined;
   /** The address for the rows, if X comes from `stageMatrix`. */
   readonly reserved?: number | undefined;
+  /** By default, the calling thread gathers. */
+  readonly gather?: Gather;
   /** Set if X is a block of a larger matrix. */
   readonly whole?: { readonly firstRow: number; readonly columns: number };
 };
@@ -107,6 +115,12 @@ const allocateWords = (arena: Arena, length: number) => arena.allocate(Math.max(
 export const stageMatrix = (arena: Arena, X: FlatMatrix | SparseMatrix) =>
   isSparse(X) ? stageSparse(arena, X) : stageDense(arena, X);
 
+const canGather = (X: Numbers, { kept, rounders, reserved }: CopyPlan) =>
+  isGathered(X) && (kept ?? rounders ?? reserved) === undefined;
+
+const gather = (host: KernelContext, X: Numbers, plan: CopyPlan, copy: GatherTask['copy']) =>
+  plan.gather?.(X, copy) ?? gatherHere(host, X, copy);
+
 function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan) {
   const { arena, kernels } = host;
   const { kept, offsets, reserved, allowsNaN, rounders } = plan;
@@ -115,7 +129,12 @@ function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan)
   const stride = align(columns, 4);
   // A row that is left out is overwritten by the next one, so the last needs room too.
   const x = reserved ?? arena.allocate((kept === undefined ? rows : kept.length + 1) * stride * 4);
-  const flat = isFlat(X) ? X.data : undefined;
+  const stored = findStoredValues(X);
+  if (canGather(X, plan) && isNumberArray(stored)) {
+    if (yield* gather(host, X, plan, { values: stored, columns, x, offsets, allowsNaN }))
+      return { nonzeros: 0, x };
+  }
+  const flat = isFlat(X) ? (yield* packSelection(X)).data : undefined;
   const mark = arena.mark();
   let [copied, scratch] = [0, 0];
   yield* forEachRange(rows, stride + 8, (first, last) => {
@@ -197,6 +216,29 @@ function copySparseRows(
   return kernels.csr_check(last - first, columns, starts, block.index, block.value) === 1;
 }
 
+/** Undefined if the rows need `copySparse`. Nothing stays allocated then. */
+function* gatherSparse(host: KernelContext, X: SparseMatrix, plan: CopyPlan) {
+  const { arena } = host;
+  const { columns, rowStart, index, value } = findSource(X).source;
+  const isTyped = isIndices(rowStart) && isIndices(index) && isFloats(value);
+  if (!isTyped || !canGather(X, plan) || plan.offsets.length > 0) return undefined;
+  const [mark, nonzeros, starts] = [arena.mark(), countEntries(X), X.rowStart as Int32Array];
+  const block = {
+    rowStart: allocateWords(arena, starts.length),
+    index: allocateWords(arena, nonzeros),
+    value: allocateWords(arena, nonzeros),
+  };
+  let isAscending = true;
+  yield* forEachRange(starts.length, 2, (first, last) => {
+    arena.i32.set(starts.subarray(first, last), block.rowStart / 4 + first);
+    for (let row = Math.max(1, first); row < last; row++)
+      isAscending &&= starts[row - 1]! <= starts[row]!;
+  });
+  const copy = { columns, rowStart, index, values: value, block } as GatherTask['copy'];
+  if (isAscending && (yield* gather(host, X, plan, copy))) return { nonzeros, ...block };
+  return void arena.release(mark);
+}
+
 /** A column with an offset gets an entry in every row, because an absent entry is 0. */
 function* copySparse(host: KernelContext, X: SparseMatrix, plan: CopyPlan) {
   const { kept, offsets, rounders, reserved } = plan;
@@ -269,7 +311,7 @@ export function describeMatrix(
     base: 0,
     first: 0,
     ...(isSparse(X)
-      ? { storage: 'csr', stride: 0, nonzeros: X.index.length + rows * offsets.length }
+      ? { storage: 'csr', stride: 0, nonzeros: countEntries(X) + rows * offsets.length }
       : { storage: 'f32', stride: align(columns, 4), nonzeros: 0 }),
     columnNames: [],
     ...(offsets.length > 0 && { columnOffsets: offsets }),
@@ -284,7 +326,10 @@ export function* copyMatrixToArena(
 ): Steps<Samples> {
   const shape = describeMatrix(X, plan);
   const labels = yield* copyLabels(host.arena, plan.targets);
-  const values = isSparse(X) ? yield* copySparse(host, X, plan) : yield* copyDense(host, X, plan);
+  const values = isSparse(X)
+    ? ((yield* gatherSparse(host, X, plan)) ??
+      (yield* copySparse(host, yield* packSelection(X), plan)))
+    : yield* copyDense(host, X, plan);
   const block = { rows: shape.rows, x: 0, rowStart: 0, index: 0, value: 0, ...labels, ...values };
   return { ...shape, nonzeros: block.nonzeros, blocks: [block] };
 }

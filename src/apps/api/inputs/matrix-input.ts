@@ -1,5 +1,5 @@
 // Loads rows of numbers and their labels into a host. Small inputs are copied at once, large ones in time slices.
-import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { createWaiter, runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
@@ -15,6 +15,7 @@ import {
   scanLabels,
   selectTargets,
 } from './matrix-labels.ts';
+import { createGather } from '#node/apps/api/inputs/matrix-gather';
 import { shareMatrixOnes } from './matrix-ones.ts';
 import { chooseOffsets } from './matrix-offsets.ts';
 import { addRemainders } from './matrix-remainders.ts';
@@ -23,9 +24,9 @@ import {
   checkColumns,
   checkShape,
   fillWithMissing,
+  findStoredValues,
   countMatrixRows,
   countStoredNumbers,
-  isFlat,
   isSparse,
   type Numbers,
   type SparseMatrix,
@@ -98,7 +99,7 @@ export const isSmall = ({ X, lists }: MatrixInput): boolean =>
 
 /** For an input that was not captured: a check that the caller has not changed it since. */
 export const watchInput = ({ X, lists }: MatrixInput): (() => void) =>
-  watchArrays([isFlat(X) ? X.data : isSparse(X) ? X.value : X, ...lists.map(([, list]) => list)]);
+  watchArrays([findStoredValues(X), ...lists.map(([, list]) => list)]);
 
 /** Reads the labels, and chooses the rows and column offsets. */
 function* planMatrix(input: MatrixInput, options: InputOptions) {
@@ -211,9 +212,11 @@ export async function loadMatrix(
     const { spillMatrix } = await import('#node-lazy/apps/api/inputs/matrix-spill');
     spilled = await spillMatrix(session, input.X, { ...planned.plan, policy });
   }
+  const waiter = createWaiter();
+  const plan = { ...planned.plan, gather: createGather(host, waiter) };
   // After a spill only labels are left to copy, and an abort would leak the file.
-  return runCooperatively(
-    copyLabelledMatrix(host, input, { ...planned, spilled }),
+  return waiter.run(
+    copyLabelledMatrix(host, input, { ...planned, plan, spilled }),
     spilled ? undefined : signal,
   );
 }

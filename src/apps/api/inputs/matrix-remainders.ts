@@ -6,8 +6,16 @@ import { forEachInSteps, type Steps } from '../../../base/steps.ts';
 import { isCoarse, NARROW_COLUMNS, SAMPLED_ROWS } from '../../../engine/dataset/rows/remainders.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import { packSelection } from './pack-rows.ts';
 import type { MatrixPlan } from './matrix-copy.ts';
-import { countMatrixRows, createCellReader, isFlat, isSparse, type Numbers } from './matrix.ts';
+import {
+  countMatrixRows,
+  createCellReader,
+  findStoredValues,
+  isSparse,
+  type Matrix,
+  type Numbers,
+} from './matrix.ts';
 
 /** The ascending columns that have a coarse value: in a sample of dense rows, if `isSampled`. */
 function* findCoarseColumns(X: Numbers, shifts: ReadonlyMap<number, number>, isSampled: boolean) {
@@ -15,7 +23,8 @@ function* findCoarseColumns(X: Numbers, shifts: ReadonlyMap<number, number>, isS
   const visit = (j: number, value: number) =>
     isCoarse(Math.fround(value - (shifts.get(j) ?? 0))) && found.add(j);
   if (isSparse(X)) {
-    yield* forEachInSteps(X.value.length, 4, (at) => visit(X.index[at]!, X.value[at]!));
+    const { index, value } = yield* packSelection(X);
+    yield* forEachInSteps(value.length, 4, (at) => visit(index[at]!, value[at]!));
   } else {
     const [rows, { candidates, readCell }] = [countMatrixRows(X), createCellReader(X)];
     const step = isSampled ? Math.ceil(rows / SAMPLED_ROWS) : 1;
@@ -39,7 +48,7 @@ export function* addRemainders(
       : yield* findCoarseColumns(X, shifts, isTraining);
   const width = remainderColumns.length;
   if (width === 0) return data;
-  const values = isFlat(X) ? X.data : isSparse(X) ? X.value : X[0];
+  const values = Array.isArray(X) ? (X as Matrix)[0] : findStoredValues(X);
   if (isFloat32Array(values) && offsets.length === 0) return { ...data, remainderColumns };
   const { readCell } = createCellReader(X);
   const subtracted = remainderColumns.map((j) => shifts.get(j) ?? 0);

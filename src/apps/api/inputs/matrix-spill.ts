@@ -24,6 +24,8 @@ import {
   describeMatrix,
   type MatrixPlan,
 } from './matrix-copy.ts';
+import { selectMatrixRows } from './pack-rows.ts';
+import { findSource } from './row-selection.ts';
 import { canShareOnes } from './matrix-ones.ts';
 import {
   copyMatrix,
@@ -39,7 +41,9 @@ const sliceNumbers = (values: ArrayLike<number>, first: number, last: number): A
     ? (values as Float32Array).subarray(first, last)
     : (Array.prototype.slice.call(values, first, last) as number[]);
 
-function sliceMatrix(X: Numbers, { first, last }: Range): Numbers {
+function* sliceMatrix(X: Numbers, { first, last }: Range): Steps<Numbers> {
+  const { source, rows } = findSource(X);
+  if (rows) return (yield* selectMatrixRows(source, rows.subarray(first, last)))!;
   if (isFlat(X)) {
     const [, columns] = X.shape;
     return {
@@ -104,7 +108,7 @@ function* copyBlocks(
     const last = Math.min(rows, first + blockRows);
     const [from, to] = [countKeptBefore(first), countKeptBefore(last)];
     try {
-      const part = yield* copyMatrixToArena(host, sliceMatrix(X, { first, last }), {
+      const part = yield* copyMatrixToArena(host, yield* sliceMatrix(X, { first, last }), {
         ...plan,
         reserved: undefined,
         whole: { firstRow: first, columns: shape.columns },

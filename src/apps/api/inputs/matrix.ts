@@ -2,7 +2,8 @@
 import { isFloat32Array } from '../../../base/built-ins.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { isList } from '../../../data/cells/values.ts';
-import { copyArray } from './caller-arrays.ts';
+import { copyArray, createSharedArray, shareArray } from './caller-arrays.ts';
+import { findSource } from './row-selection.ts';
 import { upTo } from '../../../base/lists.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 
@@ -37,7 +38,7 @@ export const isFlat = (X: Numbers): X is FlatMatrix => 'shape' in X;
 
 /** Like `isFlat`, for a value of any type. */
 export function isFlatMatrix(value: unknown): value is FlatMatrix {
-  const { data, shape } = (value ?? {}) as Partial<FlatMatrix>;
+  const { data, shape } = findSource<Partial<FlatMatrix>>(value ?? {}).source;
   return isList(data) && Array.isArray(shape) && shape.length === 2;
 }
 
@@ -51,8 +52,15 @@ export function countMatrixColumns(X: Numbers): number {
   return isSparse(X) ? X.columns : (X[0]?.length ?? 0);
 }
 
-export const readDenseRow = (X: Matrix | FlatMatrix, row: number): ArrayLike<number> =>
-  isFlat(X) ? viewFlatRow(X, row) : X[row]!;
+/** The entries that a sparse matrix stores. */
+export const countEntries = (X: SparseMatrix): number =>
+  findSource(X).rows ? X.rowStart[X.rowStart.length - 1]! : X.index.length;
+
+export function readDenseRow(X: Matrix | FlatMatrix, row: number): ArrayLike<number> {
+  if (!isFlat(X)) return X[row]!;
+  const { source, rows } = findSource(X);
+  return viewFlatRow(source, rows?.[row] ?? row);
+}
 
 export function* takeRows(X: Numbers, rows: Int32Array): Steps<Matrix | SparseMatrix> {
   if (!isSparse(X)) {
@@ -71,11 +79,13 @@ export function* takeRows(X: Numbers, rows: Int32Array): Steps<Matrix | SparseMa
 }
 
 /** Reads single cells of X, before it is checked. `candidates`: the columns that may have a value in most rows. */
-export function createCellReader(X: Numbers) {
+export function createCellReader(matrix: Numbers) {
+  const { source: X, rows } = findSource(matrix);
+  const locate = (row: number) => (rows ? rows[row]! : row);
   if (!isSparse(X)) {
     const columns = countMatrixColumns(X);
     const readCell = (row: number, column: number) => {
-      const cell: unknown = isFlat(X) ? X.data[row * columns + column] : X[row]?.[column];
+      const cell: unknown = isFlat(X) ? X.data[locate(row) * columns + column] : X[row]?.[column];
       return typeof cell === 'number' ? cell : NaN;
     };
     return { candidates: upTo(columns), readCell };
@@ -84,7 +94,7 @@ export function createCellReader(X: Numbers) {
   const listColumns = (row: number) =>
     Array.prototype.slice.call(index, rowStart[row], rowStart[row + 1]) as number[];
   const readCell = (row: number, column: number) => {
-    let [low = 0, high = 0] = [rowStart[row], rowStart[row + 1]];
+    let [low = 0, high = 0] = [rowStart[locate(row)], rowStart[locate(row) + 1]];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
       if (index[middle] === column) return value[middle] ?? NaN;
@@ -93,7 +103,9 @@ export function createCellReader(X: Numbers) {
     }
     return 0;
   };
-  const candidates = [...new Set([...listColumns(0), ...listColumns(countMatrixRows(X) - 1)])];
+  const candidates = [
+    ...new Set([0, countMatrixRows(matrix) - 1].map(locate).flatMap(listColumns)),
+  ];
   return { candidates: candidates.sort((a, b) => a - b), readCell };
 }
 
@@ -129,7 +141,8 @@ function checkRowMajor(X: FlatMatrix): void {
     );
 }
 
-export function checkFlatLength(X: FlatMatrix): void {
+export function checkFlatLength(matrix: FlatMatrix): void {
+  const X = findSource(matrix).source;
   checkRowMajor(X);
   const {
     data,
@@ -154,7 +167,7 @@ export function checkShape(X: Numbers): void {
   if (!(rows > 0 && columns > 0)) {
     throw configError('X must have rows and columns', `${rows} × ${columns}`);
   }
-  if (!isSparse(X)) return;
+  if (!isSparse(X) || findSource(X).rows) return;
   const { rowStart, index, value } = X;
   const nonzeros = rowStart[rows] ?? 0;
   if (rowStart[0] !== 0) throw configError('rowStart[0] must be 0', rowStart[0]);
@@ -186,17 +199,25 @@ export function fillWithMissing({ columns, rowStart, index, value }: SparseMatri
   return { data, shape: [rows, columns] };
 }
 
+/** The array that has the values of X, or its list of rows. */
+export function findStoredValues(matrix: Numbers): ArrayLike<unknown> {
+  const X = findSource(matrix).source;
+  return isFlat(X) ? X.data : isSparse(X) ? X.value : X;
+}
+
 /** The count of numbers that X stores. */
 export const countStoredNumbers = (X: Numbers): number =>
-  isSparse(X) ? 2 * X.index.length : countMatrixRows(X) * countMatrixColumns(X);
+  isSparse(X) ? 2 * countEntries(X) : countMatrixRows(X) * countMatrixColumns(X);
 
-export function copyMatrix(X: Numbers): Numbers {
+/** `isShared`: workers can read the copies of typed arrays. */
+export function copyMatrix(X: Numbers, isShared = false): Numbers {
+  const copy = isShared ? shareArray : copyArray;
   if (isFlat(X)) {
     checkRowMajor(X);
-    return { data: copyArray(X.data), shape: [...X.shape] };
+    return { data: copy(X.data), shape: [...X.shape] };
   }
-  if (!isSparse(X)) return X.map(copyArray);
-  const [rowStart, index, value] = [X.rowStart, X.index, X.value].map(copyArray);
+  if (!isSparse(X)) return X.map((row) => copyArray(row));
+  const [rowStart, index, value] = [X.rowStart, X.index, X.value].map((values) => copy(values));
   return { columns: X.columns, rowStart: rowStart!, index: index!, value: value! };
 }
 
@@ -216,11 +237,12 @@ function copyRow(
 }
 
 /** The rows in one array outside the JavaScript heap; undefined if they are not all numbers, or differ in length. */
-export function flattenRows(rows: Matrix): FlatMatrix | undefined {
+export function flattenRows(rows: Matrix, isShared = false): FlatMatrix | undefined {
   const columns = rows[0]!.length;
   if (rows.at(-1)?.length !== columns) return undefined;
   const isFloat32 = rows.every((row) => isFloat32Array(row));
-  const data = new (isFloat32 ? Float32Array : Float64Array)(rows.length * columns);
+  const [Type, length] = [isFloat32 ? Float32Array : Float64Array, rows.length * columns];
+  const data = isShared ? createSharedArray(Type as never, length) : new Type(length);
   // V8 optimizes a function that is called often sooner and better than one long loop.
   for (let i = 0; i < rows.length; i++)
     if (!copyRow(rows[i], data, i * columns, columns)) return undefined;

@@ -1,7 +1,15 @@
-// Copies some rows of typed arrays into typed arrays of the same kinds, without an object or a boxed number for each row.
+// Takes some rows of typed arrays as typed arrays of the same kinds, without an object or a boxed number for each row.
 import { isNumberArray } from './caller-arrays.ts';
-import { checkShape, isFlat, isSparse, type Numbers, type SparseMatrix } from './matrix.ts';
-import { forEachRange, type Steps } from '../../../base/steps.ts';
+import {
+  checkShape,
+  isFlat,
+  isSparse,
+  type FlatMatrix,
+  type Numbers,
+  type SparseMatrix,
+} from './matrix.ts';
+import { findSource, markSelection } from './row-selection.ts';
+import { forEachRange, runToCompletion, type Steps } from '../../../base/steps.ts';
 
 const createLike = (values: Float64Array, length: number) =>
   new (values.constructor as Float64ArrayConstructor)(length);
@@ -39,26 +47,20 @@ export function* takeValues(
   return selection.to;
 }
 
-/** Undefined if `rowStart` is invalid. */
-function* packSparseRows(
-  X: SparseMatrix & Record<'index' | 'value', Float64Array>,
-  rows: Int32Array,
-) {
-  const entries = Math.min(X.index.length, X.value.length);
-  const rowStart = new Int32Array(rows.length + 1);
-  for (let i = 0; i < rows.length; i++) {
-    const from = X.rowStart[rows[i]!]!;
-    const to = X.rowStart[rows[i]! + 1]!;
-    if (!(from >= 0 && from <= to && to <= entries)) return undefined;
-    rowStart[i + 1] = rowStart[i]! + to - from;
-  }
-  const layout = { rows, from: X.rowStart, to: rowStart };
-  return {
-    columns: X.columns,
-    rowStart,
-    index: yield* takeEntries(X.index, layout),
-    value: yield* takeEntries(X.value, layout),
-  };
+/** The row offsets of some rows; undefined if those of X are invalid. */
+function* takeRowStarts({ rowStart, index, value }: SparseMatrix, rows: Int32Array) {
+  const entries = Math.min(index.length, value.length);
+  const starts = new Int32Array(rows.length + 1);
+  let isValid = true;
+  yield* forEachRange(rows.length, 4, (first, last) => {
+    for (let i = first; i < last; i++) {
+      const from = rowStart[rows[i]!]!;
+      const to = rowStart[rows[i]! + 1]!;
+      isValid &&= from >= 0 && from <= to && to <= entries;
+      starts[i + 1] = starts[i]! + to - from;
+    }
+  });
+  return isValid ? starts : undefined;
 }
 
 /** `from` and `to`: the starts of the rows in `values` and in the result. */
@@ -75,14 +77,49 @@ function* takeEntries(
   return taken;
 }
 
-/** Undefined unless X is a flat or sparse matrix of typed arrays. @throws ERR_CONFIG for an invalid shape */
-export function* packRows(X: Numbers, rows: Int32Array): Steps<Numbers | undefined> {
-  if (isSparse(X)) {
-    const { columns, rowStart, index, value } = X;
-    const isTyped = isNumberArray(index) && isNumberArray(value);
-    return isTyped ? yield* packSparseRows({ columns, rowStart, index, value }, rows) : undefined;
+/** A selection as a matrix with arrays of its own. Any other matrix is returned as it is. */
+export function* packSelection<X extends Numbers>(X: X): Steps<X> {
+  const { source, rows } = findSource<Numbers>(X);
+  if (rows === undefined) return X;
+  if (isFlat(source)) {
+    const [, columns] = source.shape;
+    const data = yield* takeValues(source.data as Float64Array, rows, columns);
+    return { data, shape: [rows.length, columns] } as Numbers as X;
   }
-  if (!isFlat(X) || !isNumberArray(X.data)) return undefined;
-  checkShape(X);
-  return { data: yield* takeValues(X.data, rows, X.shape[1]), shape: [rows.length, X.shape[1]] };
+  const [{ columns, rowStart }, whole] = [X as SparseMatrix, source as SparseMatrix];
+  const layout = { rows, from: whole.rowStart, to: rowStart };
+  const index = yield* takeEntries(whole.index as Float64Array, layout);
+  const value = yield* takeEntries(whole.value as Float64Array, layout);
+  return { columns, rowStart, index, value } as Numbers as X;
+}
+
+/** Gives `X` the arrays with these names, which are copied when the first is read. */
+function addLazyArrays<X extends Numbers>(X: Partial<X>, names: readonly (keyof X)[]): X {
+  let packed: X | undefined;
+  for (const name of names) {
+    const get = () => (packed ??= runToCompletion(packSelection(X as X)))[name];
+    Object.defineProperty(X, name, { get, enumerable: true });
+  }
+  return X as X;
+}
+
+/**
+ * A selection (row-selection.ts) of a matrix that nobody changes. Undefined unless X is a flat or sparse matrix of typed arrays.
+ * @throws ERR_CONFIG for an invalid shape
+ */
+export function* selectMatrixRows(X: Numbers, selected: Int32Array): Steps<Numbers | undefined> {
+  const { source, rows: outer } = findSource(X);
+  const rows = outer ? ((yield* takeValues(outer as never, selected)) as never) : selected;
+  if (isSparse(source)) {
+    const { columns, index, value } = source;
+    const rowStart =
+      isNumberArray(index) && isNumberArray(value) && (yield* takeRowStarts(source, rows));
+    if (!rowStart) return undefined;
+    const part = addLazyArrays<SparseMatrix>({ columns, rowStart }, ['index', 'value']);
+    return markSelection(part, { source, rows });
+  }
+  if (!isFlat(source) || !isNumberArray(source.data)) return undefined;
+  checkShape(source);
+  const part = addLazyArrays<FlatMatrix>({ shape: [rows.length, source.shape[1]] }, ['data']);
+  return markSelection(part, { source, rows });
 }

@@ -106,10 +106,13 @@ export const computeFromRows = <T>(
     );
   });
 
-/** `withRowList` for a call that reads its data many times. It captures them, unless the estimator has `copy: false`. */
+/**
+ * `withRowList` for a call that reads its data many times. It captures them, unless the estimator has `copy: false`.
+ * `isPrivate`: no user's code gets them, so a long list of numeric rows becomes a flat matrix.
+ */
 export async function withCapturedRows<Y, T>(
   estimator: { readonly params?: unknown },
-  { X, y, signal }: { readonly X: unknown; readonly y: Y } & AbortOptions,
+  { X, y, signal, isPrivate }: Readonly<{ X: unknown; y: Y; isPrivate?: boolean }> & AbortOptions,
   use: (rows: RowList, y: Y) => T | Promise<T>,
 ): Promise<T> {
   checkSignal(signal, X);
@@ -120,7 +123,7 @@ export async function withCapturedRows<Y, T>(
     ? X
     : isShort(X)
       ? runToCompletion(captureRows(X))
-      : await runCooperatively(captureRows(X), signal);
+      : await runCooperatively(captureRows(isPrivate ? captureData(X, { isPrivate }) : X), signal);
   return withRowList(rows, signal, (list) => use(list, (findInputColumn(list, y) ?? labels) as Y));
 }
 

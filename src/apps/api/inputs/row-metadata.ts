@@ -14,7 +14,7 @@ import { warnOnce } from '../options/resolve-options.ts';
 import { openList } from '../tables/sources.ts';
 import { isNumberArray } from './caller-arrays.ts';
 import { isFlatMatrix, type FlatMatrix } from './matrix.ts';
-import { packRows, takeValues } from './pack-rows.ts';
+import { packSelection, selectMatrixRows, takeValues } from './pack-rows.ts';
 import {
   findMarginNames,
   listMargins,
@@ -131,7 +131,8 @@ export function* readOffsets(X: unknown, columns: MarginOptions, call?: MarginOp
 export function* takeMetadata(metadata: RowMetadata, rows: Int32Array): Steps<RowMetadata> {
   const taken: Record<string, unknown> = { ...metadata };
   for (const [role, list] of Object.entries(metadata)) {
-    if (isFlatMatrix(list)) taken[role] = yield* packRows(list, rows);
+    if (isFlatMatrix(list))
+      taken[role] = yield* packSelection((yield* selectMatrixRows(list, rows))!);
     else if (isNumberArray(list)) taken[role] = yield* takeValues(list, rows);
     else if (typeof list !== 'string') {
       const { read } = openList(list);

@@ -4,7 +4,8 @@ import { lookUpColumn, toRecord } from '../../../data/cells/records.ts';
 import { isRecord, toCell, toNumber, isList } from '../../../data/cells/values.ts';
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { isNumberArray } from './caller-arrays.ts';
-import { packRows, takeValues } from './pack-rows.ts';
+import { selectMatrixRows, takeValues } from './pack-rows.ts';
+import { findSource } from './row-selection.ts';
 import { openList } from '../tables/sources.ts';
 import type { LabelList } from './labels.ts';
 import {
@@ -112,8 +113,10 @@ export function checkRowsKept(output: unknown, metadata: MetadataOptions): void 
   throwConfigError(`${rule}: filter or resample the rows before the pipeline`);
 }
 
-function readMatrixColumn(X: Numbers, column: number): Steps<readonly unknown[]> {
-  return mapInSteps(countRows(X), cellCost, (row) => {
+function readMatrixColumn(matrix: Numbers, column: number): Steps<readonly unknown[]> {
+  const { source: X, rows } = findSource(matrix);
+  return mapInSteps(countRows(matrix), cellCost, (i) => {
+    const row = rows?.[i] ?? i;
     if (isFlat(X)) return X.data[row * X.shape[1] + column];
     if (!isSparse(X)) return X[row]![column];
     for (let entry = X.rowStart[row]!; entry < X.rowStart[row + 1]!; entry++) {
@@ -191,13 +194,13 @@ export function* selectRows(X: Data, y: Target | undefined, rows: Int32Array): S
   return { X: markSplitPart(taken), y: yield* selectLabels(y, rows) };
 }
 
-/** Like `selectRows`, but typed arrays stay typed arrays. Undefined for other data. */
+/** Like `selectRows`, but a matrix of typed arrays is not copied. Undefined for other data. */
 export function* selectPackedRows(
   X: Data,
   y: Target | undefined,
   rows: Int32Array,
 ): Steps<RowSubset | undefined> {
-  const packed = isDataTable(X) || isRows(X) ? undefined : yield* packRows(X, rows);
+  const packed = isDataTable(X) || isRows(X) ? undefined : yield* selectMatrixRows(X, rows);
   const isTyped = typeof y === 'object' && isNumberArray(y);
   return (
     packed && { X: packed, y: isTyped ? yield* takeValues(y, rows) : yield* selectLabels(y, rows) }

@@ -3,7 +3,7 @@
 //     const scores = await crossValidate(new LogisticRegression({ C: 0.1 }), rows, 'churned');
 import { withCallerStack } from '../caller-stack.ts';
 import { configError, throwConfigError } from '../../../base/errors.ts';
-import { estimatorInfos, setInAllParts, snapshotEstimator } from '../estimators/estimator-info.ts';
+import { setInAllParts, snapshotEstimator } from '../estimators/estimator-info.ts';
 import {
   createFolds,
   foldKeys,
@@ -14,12 +14,14 @@ import {
   type FittedBy,
   type FittedFold,
 } from './folds.ts';
+import { drawFolds } from './draw-folds.ts';
 import { mapSideBySide } from '../hosts/thread-budget.ts';
+import { areFoldsPrivate, areRowsPrivate, hasUserScorer } from './private-rows.ts';
 import { divideFolds } from './plan-lanes.ts';
 import { listClasses, type ClassLabel, type LabelList } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import { rejectUnknownOptions, resolveOptions } from '../options/resolve-options.ts';
-import { readInSlices, withCapturedRows } from '../inputs/row-list.ts';
+import { withCapturedRows } from '../inputs/row-list.ts';
 import type { AnyRow, ColumnOf, Table } from '../inputs/rows.ts';
 import {
   callMethod,
@@ -85,16 +87,18 @@ async function fitFolds<Fitted extends Evaluated, T>(
   const { signal } = options;
   const model = snapshotEstimator(given as Estimator<object, Fitted>);
   const rules = captureRowOptions(options);
-  const folds = await withCapturedRows(model, { X, y, signal }, (rows, labels) =>
-    readInSlices(rows, createFolds(model, { X: rows, y: labels, keepsRows }, rules), signal),
+  const folds = await withCapturedRows(
+    model,
+    { X, y, signal, isPrivate: areRowsPrivate(model, options) },
+    (rows, labels) =>
+      drawFolds([model, rows], options, (order) =>
+        createFolds(model, { X: rows, y: labels, keepsRows, order }, rules),
+      ),
   );
   const threads = toThreadCount(options.nJobs);
   const settings = { ...setInAllParts(model, { threads }), ...folds.settings };
   const estimator = Object.keys(settings).length > 0 ? model.clone(settings) : model;
-  const scores = listScores(options.scoring as Scoring);
-  const hasScorer = scores.some(({ metric }) => typeof metric === 'function');
-  // A user's estimator, pipeline step or scorer gets lists of rows.
-  const isPrivate = estimatorInfos.get(model)?.prefixes[0] === '' && !hasScorer;
+  const [hasScorer, isPrivate] = [hasUserScorer(options), areFoldsPrivate(model, options)];
   const division = divideFolds([model], folds.rows.X, folds.splits.length, { threads, signal });
   let previous: Promise<unknown> = Promise.resolve();
   const results = await mapSideBySide(folds.splits.length, division, (fold, own) => {

@@ -1,11 +1,5 @@
 // The folds of cross-validations and searches. Each fold has its part of the rows' metadata (row-metadata.ts).
-import {
-  mapInSteps,
-  cellCost,
-  forEachInSteps,
-  forEachRange,
-  type Steps,
-} from '../../../base/steps.ts';
+import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import { configError, SystemError, throwConfigError } from '../../../base/errors.ts';
 import { lookUpColumn } from '../../../data/cells/records.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
@@ -15,7 +9,7 @@ import { countUnits, createCrossValidationSplits } from '../../../models/splits/
 import { DummyClassifier } from '../estimators/dummy-classifier.ts';
 import { estimatorInfos, findNamedPositive } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
-import { isMissing, indexLabels, type Labels } from '../inputs/labels.ts';
+import { isMissing } from '../inputs/labels.ts';
 import { warnOnce, type OptionKeys } from '../options/resolve-options.ts';
 import type { RowValues, MetadataOptions } from '../inputs/row-values.ts';
 import { metadataKeys } from '../inputs/roles.ts';
@@ -35,7 +29,7 @@ import { openCallerCells } from './caller-cells.ts';
 import { findsCopies, splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
 import { isNumberArray } from '../inputs/caller-arrays.ts';
 import { markCaptured } from '../inputs/capture-input.ts';
-import { choosePositiveClass } from '../../../models/metrics/positive-class.ts';
+import { findCommonPositive } from './common-positive.ts';
 import { createPartRegistry } from '../tables/converted-rows.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
@@ -127,43 +121,6 @@ function fitSingleClass(X: Data, y: Target, labels: LabelValues, { train }: Spli
   return new DummyClassifier().fit(X as never, y, { sampleWeight });
 }
 
-/**
- * The positive class of all rows. `isDisputed`: the classifier of some fold would take the other one, because that is rarer
- * in its rows. The average precisions of the folds would then be those of different classes.
- */
-function* findCommonPositive(
-  labels: LabelValues,
-  splits: readonly Split[],
-  { weights }: RowValues,
-) {
-  const all = new Set<unknown>();
-  yield* forEachRange(labels.length, cellCost, (first, last) => {
-    for (let row = first; row < last && all.size < 3; row++)
-      if (!isMissing(labels[row])) all.add(labels[row]);
-  });
-  if (all.size !== 2) return undefined;
-  const { classes } = indexLabels([...all] as Labels);
-  // A row's class, or 2 without one.
-  const sides = new Uint8Array(labels.length);
-  yield* forEachInSteps(labels.length, 4, (row) => {
-    sides[row] = labels[row] === classes[0] ? 0 : labels[row] === classes[1] ? 1 : 2;
-  });
-  const counts: number[][] = [];
-  for (const split of [undefined, ...splits]) {
-    const [rows, sums] = [split?.train, new Float64Array(3)];
-    yield* forEachRange((rows ?? sides).length, 1, (first, last) => {
-      for (let i = first; i < last; i++) {
-        const row = rows ? rows[i]! : i;
-        sums[sides[row]!]! += weights?.[row] ?? 1;
-      }
-    });
-    counts.push([...sums.subarray(0, classes.length)]);
-  }
-  const choices = counts.map((rows) => choosePositiveClass(classes.map(String), rows));
-  const isDisputed = new Set(choices).size > 1 && counts.flat().every(Boolean);
-  return { label: classes[choices[0]!], isDisputed };
-}
-
 /** Five, or one for each group if there are fewer. */
 function* countDefaultFolds(attributes: RowAttributes): Steps<number> {
   return attributes.groups ? Math.max(2, Math.min(5, yield* countUnits(attributes))) : 5;
@@ -178,8 +135,10 @@ function warnOfFuture(splits: readonly Split[], times: Float64Array): void {
     warnOnce('cv ignores time, and trains on later rows: use a number of folds', 'UNUSED_OPTION');
 }
 
+type Side = 'train' | 'holdout';
+
 /** `counts`: for an aggregated table, the cases of each side's rows. */
-type Fold = Split & { readonly counts?: Readonly<Record<keyof Split, Float64Array>> };
+type Fold = Split & { readonly counts?: Readonly<Record<Side, Float64Array>> };
 
 /** Deals the cases of an aggregated table into folds, as a training does. */
 function* divideCounts(counts: Float64Array, folds: number, seed: number): Steps<Fold[]> {
@@ -236,12 +195,12 @@ type FoldRows = RowSubset & {
   readonly metadata?: MetadataOptions | undefined;
   /** No row may be on both sides of a fold, as the counts of an aggregated table otherwise are. */
   readonly keepsRows?: boolean | undefined;
-};
+} & Pick<RowAttributes, 'order'>;
 
 /** One side of a fold. */
 export type FoldPart = RowSubset & { readonly metadata: RowMetadata };
 
-/** Copies some rows. `isPrivate`: no user's code gets them. */
+/** Selects some rows. `isPrivate`: no user's code gets them. */
 export function* selectPart({ X, y, metadata }: FoldPart, rows: Int32Array, isPrivate = false) {
   // Listing a fold's rows takes a step, and so does selecting those of a table.
   yield;
@@ -273,7 +232,7 @@ type FoldCall = Readonly<Record<'train' | 'test', FoldPart>> & Pick<FitOptions, 
 /** The folds of a cross-validation. */
 export function* createFolds(
   estimator: { readonly params: unknown },
-  { X, y, metadata = {}, keepsRows }: FoldRows,
+  { X, y, metadata = {}, keepsRows, order }: FoldRows,
   options: FoldOptions,
 ) {
   const labels = yield* readLabels(X, y);
@@ -285,11 +244,11 @@ export function* createFolds(
     dayFirst: params.table?.dayFirst,
   });
   const values = yield* readRowValues(X, all);
-  const attributes = { rows: countRows(X), labels, ...values };
+  const attributes = { rows: countRows(X), labels, ...values, order };
   const rules = { ...options, keepsRows };
   const splits = yield* createSplits({ X, y, estimator, columns }, attributes, rules);
   const registerPart = createPartRegistry(splits.length > 1 ? features : []);
-  function* select(fold: number, side: keyof Split, source: RowMetadata, isPrivate = false) {
+  function* select(fold: number, side: Side, source: RowMetadata, isPrivate = false) {
     // A split may compute its rows on demand.
     const indices = splits[fold]![side];
     const part = yield* selectPart({ X: features, y, metadata: source }, indices, isPrivate);
@@ -298,8 +257,8 @@ export function* createFolds(
     return sampleWeight ? { ...part, metadata: { ...part.metadata, sampleWeight } } : part;
   }
   const named = findNamedPositive(estimator);
-  const common =
-    labels && named === undefined ? yield* findCommonPositive(labels, splits, values) : undefined;
+  const open = named === undefined ? labels : undefined;
+  const common = open && (yield* findCommonPositive(open, splits, values.weights));
   const classLabels = positiveOption === undefined ? undefined : labels;
   return {
     splits,
@@ -309,7 +268,7 @@ export function* createFolds(
     classLabels,
     /** Options for the estimators of all folds. */
     settings: positiveOption && common?.isDisputed ? { [positiveOption]: common.label } : {},
-    /** Copies the rows of a fold. `isPrivate`: no user's code gets them. */
+    /** Selects the rows of a fold. `isPrivate`: no user's code gets them. */
     *select(fold: number, isPrivate = false) {
       const train = yield* select(fold, 'train', given, isPrivate);
       return { train, test: yield* select(fold, 'holdout', all, isPrivate) };

@@ -29,6 +29,7 @@ import { readValues, type Data } from '../inputs/selection.ts';
 import { toKeyTree, rejectUnknownOptions } from '../options/resolve-options.ts';
 import type { Evaluated, FoldOptions } from './folds.ts';
 import type { Scorer } from './scoring.ts';
+import { areRowsPrivate } from './private-rows.ts';
 import { search } from './search.ts';
 import { addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -208,7 +209,8 @@ function defineSearching<Instance extends { readonly params: object }>(
         createBase(addSignal(params, signal)),
         options && captureRowOptions(options),
       ];
-      return withCapturedRows(base, { X: given, y: labels, signal }, (X, y) =>
+      const isPrivate = areRowsPrivate(base, params);
+      return withCapturedRows(base, { X: given, y: labels, signal, isPrivate }, (X, y) =>
         choose(base, params, { X, y, call, signal }),
       );
     },

@@ -4,6 +4,7 @@ import { checkThreads, defaultThreads, limitThreadsByMemory } from '../../../bas
 import { planLanes } from '../../../models/search/tune.ts';
 import { estimatorInfos } from '../estimators/estimator-info.ts';
 import { findThreadShare, type Division } from '../hosts/thread-budget.ts';
+import { countStoredNumbers, type Numbers } from '../inputs/matrix.ts';
 import { countRows, type Data } from '../inputs/selection.ts';
 import { toThreadCount } from '../options/option-values.ts';
 
@@ -15,8 +16,7 @@ type Call = {
 
 /** A rough size of the rows in a host's memory. */
 function estimateBytes(X: Data): number {
-  if ('rowStart' in X) return 8 * X.index.length;
-  if ('shape' in X) return 4 * X.shape[0] * X.shape[1];
+  if ('rowStart' in X || 'shape' in X) return 4 * countStoredNumbers(X as Numbers);
   const [first = []] = X as readonly (object | string)[];
   return 4 * countRows(X) * (typeof first === 'string' ? first : Object.keys(first ?? {})).length;
 }

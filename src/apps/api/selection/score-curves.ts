@@ -5,12 +5,14 @@ import { createPrng, resumePrng, shuffle, type Prng, type PrngState } from '../.
 import { snapshotEstimator } from '../estimators/estimator-info.ts';
 import { captureRowOptions } from '../inputs/capture-input.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import { readInSlices, withCapturedRows } from '../inputs/row-list.ts';
+import { withCapturedRows } from '../inputs/row-list.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import { toNamedTuple } from '../named-tuple.ts';
 import { rejectUnknownOptions, warnOnce } from '../options/resolve-options.ts';
 import { scoreFolds, type CrossValScoreOptions } from './cross-validation.ts';
+import { areRowsPrivate } from './private-rows.ts';
 import { createFolds, foldKeys, type AnyEstimator, type FittedBy } from './folds.ts';
+import { drawFolds } from './draw-folds.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { toSteps, type Steps } from '../../../base/steps.ts';
 import { rankClasses, type RowOrder, type Split } from '../../../models/splits/attributes.ts';
@@ -63,11 +65,10 @@ function scorePoints(
   const model = snapshotEstimator(given);
   const [rules, { signal }] = [captureRowOptions(options), options];
   const { gap: _gap, shuffle: _shuffle, ...others } = rules;
-  return withCapturedRows(model, { X, y, signal }, async (rows, labels) => {
-    const { splits, classLabels } = await readInSlices(
-      rows,
-      createFolds(model, { X: rows, y: labels, keepsRows: true }, rules),
-      signal,
+  const isPrivate = areRowsPrivate(model, options);
+  return withCapturedRows(model, { X, y, signal, isPrivate }, async (rows, labels) => {
+    const { splits, classLabels } = await drawFolds([model, rows], options, (order) =>
+      createFolds(model, { X: rows, y: labels, keepsRows: true, order }, rules),
     );
     const scores: CurveScores = { trainScores: [], testScores: [] };
     for (const point of await runCooperatively(plan(splits, classLabels), signal)) {

@@ -13,11 +13,12 @@ import {
 } from '../../../models/search/space.ts';
 import { reportDivergence, tune, type CandidateResult } from '../../../models/search/tune.ts';
 import { estimatorInfos, setInAllParts, snapshotEstimator } from '../estimators/estimator-info.ts';
+import { areFoldsPrivate, areRowsPrivate } from './private-rows.ts';
 import { createInputCache } from '../inputs/input-cache.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import type { AnyRow, ColumnOf, Table } from '../inputs/rows.ts';
-import { readInSlices, withCapturedRows } from '../inputs/row-list.ts';
+import { withCapturedRows } from '../inputs/row-list.ts';
 import type { Data, Target } from '../inputs/selection.ts';
 import {
   createFolds,
@@ -28,6 +29,7 @@ import {
   fitOnPart,
   type FoldPart,
 } from './folds.ts';
+import { drawFolds } from './draw-folds.ts';
 import { configError } from '../../../base/errors.ts';
 import { countKeptFolds, planFits } from './plan-lanes.ts';
 import { tabulateCandidates } from './scoring-columns.ts';
@@ -138,8 +140,14 @@ export async function search<Params, Fitted>(
   rejectConflicts(`${method}Search`, options, synonyms);
   const [rules, metadata] = [captureRowOptions(options), captureRowOptions(call.metadata ?? {})];
   return withCallerStack(() =>
-    withCapturedRows(model, { ...call, signal: options.signal }, (X, y) =>
-      searchRows<Params, Fitted>(method, { ...call, model, X, y, metadata }, rules),
+    withCapturedRows(
+      model,
+      {
+        ...call,
+        signal: options.signal,
+        isPrivate: areRowsPrivate(model, { ...options, space: call.space }),
+      },
+      (X, y) => searchRows<Params, Fitted>(method, { ...call, model, X, y, metadata }, rules),
     ),
   );
 }
@@ -190,14 +198,16 @@ async function searchRows<Params, Fitted>(
   };
   const { candidates, space } = listUnionCandidates(readSpaces(model, call.space), sampling);
   const trialsByCandidate = new Map(candidates.map((params) => [params, [] as FoldResult[]]));
-  const folding = createFolds(model, { X, y, metadata }, options);
-  const folds = await readInSlices(X, folding, options.signal);
+  const folds = await drawFolds([model, X], options, (order) =>
+    createFolds(model, { X, y, metadata, order }, options),
+  );
   const trialCount = candidates.length * folds.splits.length;
   const { lanes, settings, refitSettings } = planTrials(model, X, trialCount, options);
   const register = createInputCache();
   const selected: Promise<Record<'train' | 'test', FoldPart>>[] = [];
   const keptFolds = countKeptFolds(X);
-  const select = (fold: number) => runCooperatively(folds.select(fold), options.signal);
+  const isPrivate = areFoldsPrivate(model, { ...options, space: call.space });
+  const select = (fold: number) => runCooperatively(folds.select(fold, isPrivate), options.signal);
   const summary = await tune(candidates, {
     ...sampling,
     space,

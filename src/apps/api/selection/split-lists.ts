@@ -13,6 +13,7 @@ export type SplitterSteps = (
   X: object,
   y: RowAttributes['labels'],
   groups: RowAttributes['groups'],
+  order?: RowAttributes['order'],
 ) => Steps<readonly Split[]>;
 
 /** What `split` of the library's own splitters does, in steps, and without listing the rows of all folds at once. */
@@ -41,9 +42,11 @@ export const isFoldSource = (cv: unknown): cv is FoldSource =>
 export function* readSplits(
   cv: FoldSource,
   X: unknown,
-  { rows, labels, groups }: RowAttributes,
+  { rows, labels, groups, order }: RowAttributes,
 ): Steps<readonly Split[]> {
-  const own = yield* splitterSteps.get(cv)?.(X as object, labels, groups) ?? toSteps(undefined);
+  const own = yield* (
+    splitterSteps.get(cv)?.(X as object, labels, groups, order) ?? toSteps(undefined)
+  );
   if (own?.every(({ holdout }) => holdout.length > 0)) return own;
   const pairs = 'split' in cv ? cv.split(X as never, labels as never, groups as never) : cv;
   const splits: Split[] = [];

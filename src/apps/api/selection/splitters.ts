@@ -3,7 +3,7 @@ import { runToCompletion, mapInSteps, cellCost, type Steps } from '../../../base
 import { configError } from '../../../base/errors.ts';
 import { copyIndices, listIndices, upTo } from '../../../base/lists.ts';
 import { isList } from '../../../data/cells/values.ts';
-import type { Split } from '../../../models/splits/attributes.ts';
+import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
 import { resolveTestShare } from './split-rules.ts';
 import { mix } from '../../../base/mix.ts';
 import {
@@ -76,7 +76,7 @@ type SplitInput = {
   readonly y: Labels;
   readonly groups: Int32Array | undefined;
   readonly folds: number;
-};
+} & Pick<RowAttributes, 'order'>;
 
 type SplitterSpec = {
   readonly name: string;
@@ -122,7 +122,7 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
           this.nSplits,
         );
       if (new.target !== NamedSplitter) return;
-      splitterSteps.set(this, (...data) => this.#split(...data));
+      splitterSteps.set(this, (X, y, groups, order) => this.#split([X, y, groups], order));
       if (!isGrouped) ungroupedSplitters.add(this);
     }
 
@@ -132,10 +132,13 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
 
     split(...data: Parameters<Splitter['split']>): Fold[] {
       if (readGroupsArgument(name, data[2]).groups) requireGroupSplitter(this);
-      return Array.from(runToCompletion(this.#split(...data)), toFold);
+      return Array.from(runToCompletion(this.#split(data)), toFold);
     }
 
-    *#split(...[rows, y, third]: Parameters<Splitter['split']>): Steps<readonly Split[]> {
+    *#split(
+      [rows, y, third]: Parameters<Splitter['split']>,
+      order?: SplitInput['order'],
+    ): Steps<readonly Split[]> {
       const X = rows as Data;
       if (typeof X !== 'object' || X === null || !(countRows(X) >= 0))
         throw configError(
@@ -151,7 +154,7 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
       // These groups came with the rows, as from an outer cross-validation.
       if (groups && !isGrouped)
         warnOnce(`${name} ignores groups: use GroupKFold to keep them intact`, 'UNUSED_OPTION');
-      const input = { X, y, groups: isGrouped ? groups : undefined, folds: this.nSplits };
+      const input = { X, y, groups: isGrouped ? groups : undefined, folds: this.nSplits, order };
       return yield* createSplits(input, this.params);
     }
   }
@@ -188,7 +191,7 @@ const defineKFold = (name: string, { isStratified = false, isGrouped = false } =
       const rows = countRows(input.X);
       const labels = isStratified ? yield* readClasses(name, input) : undefined;
       return yield* createCrossValidationSplits(
-        { rows, groups: input.groups, labels },
+        { rows, groups: input.groups, labels, order: input.order },
         { folds: input.folds, shuffle, randomState: randomState ?? 1 },
       );
     },
@@ -311,7 +314,7 @@ const defineShuffleSplit = (name: string, { isStratified = false } = {}) =>
         throw configError('testSize and trainSize must not exceed all rows', [testSize, trainSize]);
       function* drawSplit(randomState: number): Steps<Split> {
         const { train, holdout } = yield* createHoldoutSplit(
-          { rows, labels },
+          { rows, labels, order: input.order },
           { share, randomState },
         );
         if (kept === 1) return { train, holdout };

@@ -22,7 +22,7 @@ import {
 } from '../../../data/cells/values.ts';
 import { checkSparsity } from '../../../data/cells/sparse-keys.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
-import type { Column, ColumnBatch } from '../../../data/load-samples.ts';
+import type { ColumnBatch, LazyColumn } from '../../../data/load-samples.ts';
 import { ColumnBuilder, type BatchUsage } from './column-builder.ts';
 import type { FieldRules, FieldSelection } from './field-selection.ts';
 import { unwrapValue } from '../../../data/cells/extended-json.ts';
@@ -268,7 +268,9 @@ export class BatchBuilder {
   }
 
   /** Ends the current batch. `others`: columns of its rows that did not go through the builder. */
-  takeBatch(others: readonly (readonly [string, Column | undefined])[]): ColumnBatch {
+  takeBatch(
+    others: readonly (readonly [string, LazyColumn | undefined])[],
+  ): ColumnBatch<LazyColumn> {
     const { rows } = this;
     const built = Array.from(this.columns, ([name, column]) => [name, column?.take(rows)] as const);
     const tags = Array.from(

@@ -1,13 +1,13 @@
 // Rows that a program holds by columns: an object of arrays, or a record batch of Arrow.
 import { readArrayTag } from '../../../base/built-ins.ts';
-import type { Column } from '../../../data/load-samples.ts';
+import type { Column, LazyColumn } from '../../../data/load-samples.ts';
 import type { Convention } from '../../../data/read/contents.ts';
 
 export type ChunkColumn = {
   /** The value in a row, as a row object would hold it. */
   readonly read: (row: number) => unknown;
   /** For a column that is typed already: its rows from `first` to before `last`. `isExact`: see `FieldRules`. */
-  readonly slice?: (first: number, last: number, isExact?: boolean) => Column;
+  readonly slice?: (first: number, last: number, isExact?: boolean) => LazyColumn;
   /** True if `slice` has a file's spelling of the values, which labels keep as the names of their classes. */
   readonly isVerbatim?: boolean;
   /** How `slice` spells numbers or dates. A model with another convention gets the values of `read`. */
@@ -32,6 +32,16 @@ export function createRowReader({ names, open }: Omit<ColumnChunk, 'rows'>) {
     const record = { ...template };
     for (let i = 0; i < names.length; i++) record[names[i]!] = columns[i]!.read(row);
     return record;
+  };
+}
+
+/** Returns a function that gives the columns of a batch the same part of `rows`, which is then stored once. */
+export function createRowSlicer(rows: Int32Array) {
+  let [start, part] = [0, rows];
+  return (first: number, last: number): Int32Array => {
+    if (start !== first || part.length !== last - first)
+      [start, part] = [first, rows.subarray(first, last)];
+    return part;
   };
 }
 

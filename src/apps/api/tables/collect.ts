@@ -1,13 +1,14 @@
 // Copies a table in any form (sources.ts) into a store of typed batches, from which the readers load it.
 import { configError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { formatTruncatedList } from '../../../base/lists.ts';
+import { formatTruncatedList, upTo } from '../../../base/lists.ts';
 import { invalidCellError, isCell, isList, toCell } from '../../../data/cells/values.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
 import {
   countBatchCells,
   createBatchStore,
-  type Column,
+  listFirstRows,
+  type LazyColumn,
   type ColumnTable,
 } from '../../../data/load-samples.ts';
 import { createPacer, forEachInTurn, type Pending } from '../hosts/slices.ts';
@@ -84,7 +85,7 @@ function checkTargets(targets: readonly string[], names: readonly string[]): voi
   );
 }
 
-type NamedColumn = readonly [string, Column | undefined];
+type NamedColumn = readonly [string, LazyColumn | undefined];
 
 class Collector {
   readonly builder: BatchBuilder;
@@ -205,7 +206,6 @@ class Collector {
     const typed = used.filter(({ slice }) => slice !== undefined);
     const width = typed.reduce((sum, column) => sum + (column.width ?? 1), 0);
     const untyped = used.filter(({ slice }) => slice === undefined);
-    const typedLabels = typed.filter(({ distinct }) => distinct !== undefined);
     // Without cells for the builder, a step takes a whole batch.
     const isTyped = untyped.length === 0 && this.beside.length === 0;
     const stride = isTyped ? Math.ceil(countBatchCells(width) / (width + 1)) : 1;
@@ -217,16 +217,16 @@ class Collector {
         if (slice === undefined) builder.putValue(field, read(start));
         else builder.declareColumn(field.name);
       }
-      for (const { distinct, read } of typedLabels)
-        for (let row = start; row < last; row++) noteLabel(distinct!, read(row) as Cell);
       builder.rows += last - start - 1;
       const cells = this.#endRow(width);
       if (!isTyped && cells < countBatchCells(builder.width + width) && last < rows)
         return this.#paceTo(cells);
-      const columns = typed.map(({ field, slice }): NamedColumn => [
-        field.name,
-        slice!(first, last, this.#options.rules.isExact),
-      ]);
+      const columns = typed.map(({ field, slice, distinct, read }): NamedColumn => {
+        const column = slice!(first, last, this.#options.rules.isExact);
+        for (const i of distinct ? (listFirstRows(column) ?? upTo(last - first)) : [])
+          noteLabel(distinct!, read(first + i) as Cell);
+        return [field.name, column];
+      });
       first = last;
       return this.flush(columns) ?? (isTyped && last < rows ? this.#pace(cells) : undefined);
     });

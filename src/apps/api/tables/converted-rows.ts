@@ -1,39 +1,52 @@
 // Spares the folds of a cross-validation from converting the same row objects again. The list becomes typed columns once, and
-// a fold gathers its cells from them. Only flat rows with the same keys and one type in each column qualify: their cells
+// the workers gather a fold's cells from them. Only flat rows with the same keys and one type in each column qualify: their cells
 // mean the same under any options.
-import { cellCost, forEachRange, type Steps } from '../../../base/steps.ts';
+import { sumBy } from '../../../base/lists.ts';
+import { cellCost, forEachInSteps, forEachRange, type Steps } from '../../../base/steps.ts';
 import { expandVector } from '../../../data/cells/records.ts';
-import type { Column } from '../../../data/load-samples.ts';
+import type { SimpleColumn } from '../../../data/load-samples.ts';
+import { createSharedArray } from '../inputs/caller-arrays.ts';
 import { isRows } from '../inputs/rows.ts';
 import type { Data } from '../inputs/selection.ts';
-import type { ChunkColumn, ColumnChunk } from './chunk.ts';
+import { createRowSlicer, type ChunkColumn, type ColumnChunk } from './chunk.ts';
 import { isDataTable } from './data-table.ts';
 
 type PlainRow = Readonly<Record<string, unknown>>;
 
-/** `values`: numbers, 0 or 1, or indices of `codes`; NaN for a missing cell. `type`: of the other cells. */
+/** A column is `values`, or `codes` in the same memory: 0 or 1, or those of `texts`. `type`: of its cells that are not missing. */
 type ConvertedColumn = {
   readonly name: string;
   readonly values: Float64Array;
-  readonly codes: Map<string, number>;
+  readonly codes: Int32Array;
+  readonly texts: Map<string, number>;
   type: string | undefined;
 };
+
+function putMissing({ type, values, codes }: ConvertedColumn, first: number, last: number) {
+  if (type === 'number') values.fill(NaN, first, last);
+  else codes.fill(-1, first, last);
+}
 
 /** False for a cell that does not qualify. */
 function putCell(column: ConvertedColumn, row: number, cell: unknown): boolean {
   if (cell === null || cell === undefined) {
-    column.values[row] = NaN;
+    putMissing(column, row, row + 1);
     return true;
   }
-  if (typeof cell !== (column.type ??= typeof cell)) return false;
+  if (column.type === undefined) {
+    column.type = typeof cell;
+    putMissing(column, 0, row);
+  }
+  if (typeof cell !== column.type) return false;
   if (typeof cell === 'string') {
-    const { codes } = column;
-    const known = codes.get(cell);
-    column.values[row] = known ?? codes.set(cell, codes.size).size - 1;
+    const { texts } = column;
+    const known = texts.get(cell);
+    column.codes[row] = known ?? texts.set(cell, texts.size).size - 1;
     return known !== undefined || (cell !== '' && expandVector(cell) === undefined);
   }
-  if (typeof cell !== 'number' && typeof cell !== 'boolean') return false;
-  column.values[row] = +cell;
+  if (typeof cell === 'number') column.values[row] = cell;
+  else if (typeof cell === 'boolean') column.codes[row] = +cell;
+  else return false;
   return true;
 }
 
@@ -48,29 +61,34 @@ function putRow(columns: readonly ConvertedColumn[], index: number, row: PlainRo
   return position === columns.length;
 }
 
-/** Returns a function that gathers the cells of some rows, and the mean size of a cell in units of 8 bytes. */
-function createGatherer({ values, codes, type }: ConvertedColumn) {
-  const texts = [...codes.keys()];
-  /** For each text, 1 + its index in the dictionary that is being written. */
-  const entries = new Int32Array(texts.length);
-  const gatherStrings = (rows: Int32Array): Column => {
-    const [taken, used] = [new Int32Array(rows.length), [] as number[]];
-    for (let i = 0; i < rows.length; i++) {
-      const code = values[rows[i]!]!;
-      taken[i] = code >= 0 ? (entries[code] ||= used.push(code)) - 1 : -1;
-    }
-    for (const code of used) entries[code] = 0;
-    return { type: 'strings', codes: taken, dictionary: used.map((code) => texts[code]!) };
-  };
-  const gatherNumbers = (rows: Int32Array): Column => {
-    const taken = new Float64Array(rows.length);
-    for (let i = 0; i < rows.length; i++) taken[i] = values[rows[i]!]!;
-    if (type === 'number') return { type: 'numbers', values: taken };
-    return { type: 'booleans', values: new Int8Array(taken.map((x) => (x >= 0 ? x : -1))) };
-  };
-  const characters = texts.reduce((sum, text) => sum + text.length, 0);
-  const gather = type === 'string' ? gatherStrings : gatherNumbers;
-  return { gather, width: 1 + characters / 8 / values.length };
+const countCharacters = ({ texts }: ConvertedColumn) =>
+  sumBy([...texts.keys()], ({ length }) => length);
+
+/** The columns with their dictionaries, which share a buffer. Undefined if the texts are too long for 32-bit offsets. */
+function* shareColumns(columns: readonly ConvertedColumn[]) {
+  const dictionaries = columns.map(({ type, texts }) =>
+    type === 'boolean' ? ['false', 'true'] : [...texts.keys()],
+  );
+  const entries = sumBy(dictionaries, ({ length }) => length + 1);
+  const room = 4 * entries + sumBy(columns, (column) => 9 + 3 * countCharacters(column));
+  if (room >= 2 ** 31) return undefined;
+  const [memory, encoder] = [new Uint8Array(new SharedArrayBuffer(room)), new TextEncoder()];
+  const shared: SimpleColumn[] = [];
+  let [offsetsAt, at] = [0, 4 * entries];
+  for (const [i, { type, values, codes }] of columns.entries()) {
+    const [texts, start] = [dictionaries[i]!, at];
+    const offsets = new Int32Array(memory.buffer, offsetsAt, texts.length + 1);
+    offsetsAt += offsets.byteLength;
+    yield* forEachInSteps(texts.length, 16 * cellCost, (entry) => {
+      at += encoder.encodeInto(texts[entry]!, memory.subarray(at)).written;
+      offsets[entry + 1] = at - start;
+    });
+    const dictionary = { bytes: memory.subarray(start, at), offsets };
+    shared.push(
+      type === 'number' ? { type: 'numbers', values } : { type: 'strings', codes, dictionary },
+    );
+  }
+  return shared;
 }
 
 const chunks = new WeakMap<object, ColumnChunk>();
@@ -81,8 +99,12 @@ export const findConvertedRows = (list: object): ColumnChunk | undefined => chun
 /** Returns a function that gives the columns of a part of the rows; undefined if they do not qualify. */
 function* convertRows(all: readonly object[]) {
   const names = Object.keys(all[0]!);
-  const columns = names.map((name): ConvertedColumn => {
-    return { name, values: new Float64Array(all.length), codes: new Map(), type: undefined };
+  const { length } = all;
+  const { buffer } = createSharedArray(Float64Array, names.length * length);
+  const columns = names.map((name, i): ConvertedColumn => {
+    const values = new Float64Array(buffer, 8 * i * length, length);
+    const codes = new Int32Array(buffer, values.byteOffset, length);
+    return { name, values, codes, texts: new Map(), type: undefined };
   });
   let qualifies = names.length > 0;
   const steps = forEachRange(all.length, cellCost * names.length, (first, last) => {
@@ -90,13 +112,16 @@ function* convertRows(all: readonly object[]) {
   });
   while (qualifies && steps.next().done !== true) yield;
   if (!qualifies || columns.some(({ type }) => type === undefined)) return undefined;
-  const gatherers = columns.map(createGatherer);
+  const sources = yield* shareColumns(columns);
+  if (sources === undefined) return undefined;
+  const widths = columns.map((column) => 1 + countCharacters(column) / 8 / length);
   return (list: readonly object[], rows: Int32Array): ColumnChunk => {
+    const slice = createRowSlicer(rows);
     const open = (index: number): ChunkColumn => {
-      const [name, { gather, width }] = [names[index]!, gatherers[index]!];
+      const [name, source, width] = [names[index]!, sources[index]!, widths[index]!];
       return {
         read: (row) => (list[row] as PlainRow)[name] ?? null,
-        slice: (first, last) => gather(rows.subarray(first, last)),
+        slice: (first, last) => ({ type: 'taken', source, rows: slice(first, last) }),
         isVerbatim: true,
         width,
       };

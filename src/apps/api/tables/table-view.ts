@@ -10,7 +10,7 @@ import {
 } from '../../../data/read/contents.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
 import { sparseTables } from '../inputs/input-data.ts';
-import { createRowReader, type ColumnChunk } from './chunk.ts';
+import { createRowReader, createRowSlicer, type ColumnChunk } from './chunk.ts';
 import { tableInternals, type DataTable } from './data-table.ts';
 import { formatTable } from './format-table.ts';
 import { sliceSegments, takeSegments, type Segment } from './segments.ts';
@@ -62,13 +62,14 @@ class TableView implements DataTable {
   }
 
   #toChunk({ batch: { openValues, takeCells }, rows }: Segment): ColumnChunk {
+    const slice = createRowSlicer(rows);
     const open: ColumnChunk['open'] = (index) => {
       const field = this.#fields[index]!;
       const read = openValues(field);
       return {
         read: (row) => read(rows[row]!),
         ...(takeCells && {
-          slice: (first, last, isExact) => takeCells(field, rows.subarray(first, last), isExact),
+          slice: (first, last, isExact) => takeCells(field, slice(first, last), isExact),
           isVerbatim: true,
           convention: this.#contents.conventions?.[field],
         }),

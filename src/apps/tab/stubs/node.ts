@@ -94,5 +94,6 @@ export const { planReplication } =
 export const { poolLanes } = stubModule<typeof import('../../../jobs/search/lane-pool.ts')>();
 export const { openSample, planSample } =
   stubModule<typeof import('../../../models/clusters/spilled-sample.ts')>();
+export const { runGatherTask } = stubModule<typeof import('../../../data/parse/gather-rows.ts')>();
 export const { trainOnForks } =
   stubModule<typeof import('../../../models/core/train/fork-lanes.ts')>();

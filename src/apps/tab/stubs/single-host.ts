@@ -16,8 +16,11 @@ export const replicateBins: typeof forest.replicateBins = (_session, _data, loca
 export const replicateRowValues: typeof forest.replicateRowValues = (_session, _data, { at }) =>
   Promise.resolve(at);
 
+
 export const isEvaluatedOnThreads = () => false;
+export const createGather = () => undefined;
 export const createRowOrderer = () => undefined;
+export const createWorkerOrder = () => undefined;
 
 export const redistributionPhases = {};
 export const redistributeRatings: typeof ratings.redistributeRatings = function* () {};

@@ -100,7 +100,12 @@ export async function evaluateOnThreads(
   const mark = arena.mark();
   try {
     const options = { rows, labelled: await store([labelled]), predicted: await store(batches) };
-    return await evaluationProgram.runSteps(session, { data, options, stepNs, steps });
+    // Even if the user has named many threads, a report is too short to start them all.
+    const byWork = session.byWork !== undefined;
+    return await evaluationProgram.runSteps(
+      { ...session, byWork },
+      { data, options, stepNs, steps },
+    );
   } finally {
     arena.release(mark);
   }

@@ -12,13 +12,15 @@ export const estimateEvaluationNs = ({ truth, isBrief }: EvaluatedRows, classes:
 
 /** True if the workers are faster, and there is room for all predictions and for the workers' messages. */
 export function isEvaluatedOnThreads(
-  { host: { arena, threads }, countFreeBytes }: Session,
+  { host: { arena, threads, countOpenJobs }, countFreeBytes }: Session,
   labelled: EvaluatedRows,
   { classes, maxBytes = Infinity }: { classes: number; maxBytes?: number | undefined },
 ): boolean {
   const bytes = labelled.truth.length * (256 + 40 * classes);
+  // Jobs that run side by side, such as folds, would take turns at the main thread.
+  const jobs = countOpenJobs?.() ?? 1;
   return (
-    isWorthWaiting(estimateEvaluationNs(labelled, classes), 1, threads) &&
+    isWorthWaiting(jobs * estimateEvaluationNs(labelled, classes), 1, jobs * threads) &&
     bytes < Math.min(maxBytes, (countFreeBytes?.() ?? arena.layout.bytes - arena.mark()) / 2)
   );
 }

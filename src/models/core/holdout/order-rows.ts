@@ -33,13 +33,13 @@ const program = defineTypedProgram({
 
 export const orderRowsProgram = { ...program, needsThreads: true };
 
-const rowNs = 30;
+export const orderedRowNs = 30;
 /** Each range reads the keys of all rows, so further ones would mostly add work. */
 const rangesMax = 8;
 
 /** Undefined if there is work for only one thread, or if the memory is too scarce for spilled data. */
 export function createRowOrderer(session: Session, data: Dataset, rows: number) {
-  const [{ arena, threads }, stepNs] = [session.host, rowNs * rows];
+  const [{ arena, threads }, stepNs] = [session.host, orderedRowNs * rows];
   const workers = chooseWorkerCount(stepNs, Math.min(threads, rangesMax));
   if (workers === 1 || data.spill !== undefined) return undefined;
   const partitions = 2 ** Math.floor(Math.log2(workers));
