@@ -219,6 +219,10 @@ export const limits = {
   threadCopyBytes: 1 * MiB,
   /** Batch size for saving a model: this many bytes of rows are gathered from all hosts at a time. */
   saveBatchBytes: 4 * MiB,
+  /** A worker hashes larger weights. Without SHA instructions, these take longer than its start. */
+  workerHashBytes: 32 * MiB,
+  /** A longer field of model.json is written on one line: nobody reads it, and indenting it would triple the time. */
+  indentedCardBytes: 1 * MiB,
   /** A host sends and receives about this many bytes in one round of a shuffle. */
   shuffleRoundBytes: 8 * MiB,
   /** On many hosts, a message up to this size is bundled and relayed: copying it again costs less than sending it alone. */

@@ -46,6 +46,8 @@ function withCodeCaching(actor: object, saveCode: () => void): object {
 function serveTasks(port: MessagePort, runner: TaskRunner): void {
   const answer = (outcome: Outcome<unknown>) =>
     port.postMessage({ outcome } satisfies OutcomeMessage);
+  // The supervisor would wait for ever.
+  port.on('messageerror', (error) => answer({ ok: false, fault: toFault(error) }));
   port.on('message', (message: TaskMessage | object) => {
     if (!('task' in message)) return;
     runner

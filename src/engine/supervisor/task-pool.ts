@@ -9,6 +9,8 @@ export type TaskPool = {
   readonly threads: number;
   /** Queues a task. Never rejects: if its thread ends, the outcome is a fault. */
   run(task: unknown): Promise<Outcome<unknown>>;
+  /** Keeps one worker for the tasks of `body`, which may share state. They must not overlap. */
+  withWorker?<T>(body: (run: TaskPool['run']) => Promise<T>): Promise<T>;
   /** Number of tasks without an answer yet, whether or not anyone waits for it. */
   pending(): number;
 };
@@ -40,22 +42,26 @@ export function createTaskPool(
       void worker.call((actor) => actor.ready()).then(() => release(worker));
     joined = Math.max(joined, count);
   };
+  async function withWorker<T>(body: (run: TaskPool['run']) => Promise<T>): Promise<T> {
+    try {
+      grow(Math.min(pending + 1, threads));
+    } catch (thrown) {
+      return body(() => Promise.resolve({ ok: false, fault: toFault(thrown) }));
+    }
+    pending += 1;
+    const worker =
+      idle.shift() ?? (await new Promise<TaskRunnerHandle>((resolve) => waiting.push(resolve)));
+    try {
+      return await body((task) => worker.runTask(task));
+    } finally {
+      release(worker);
+      pending -= 1;
+    }
+  }
   return {
     threads,
     pending: () => pending,
-    async run(task) {
-      try {
-        grow(Math.min(pending + 1, threads));
-      } catch (thrown) {
-        return { ok: false, fault: toFault(thrown) };
-      }
-      pending += 1;
-      const worker =
-        idle.shift() ?? (await new Promise<TaskRunnerHandle>((resolve) => waiting.push(resolve)));
-      const outcome = await worker.runTask(task);
-      release(worker);
-      pending -= 1;
-      return outcome;
-    },
+    withWorker,
+    run: (task) => withWorker((run) => run(task)),
   };
 }

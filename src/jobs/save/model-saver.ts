@@ -85,6 +85,8 @@ type WriteRequest = {
   readonly training: CardFields['training'] & Pick<TrainDone, 'stoppedEarly'>;
   /** The hosts that save the model together; undefined if rank 0 does so alone. */
   readonly writers?: World | undefined;
+  /** Absent while the workers may still score the model. */
+  readonly idleHost?: JobHost;
 };
 
 /** Returns a function that saves a model in `out`, or in a folder of its own if it must not replace the model there. */
@@ -93,7 +95,11 @@ function createGuardedWriter(job: TrainJob, { host, world }: SaveContext, warn: 
   /** The last folder that has got a model in place of `out`. */
   let other: string | undefined;
   const loadRules = () => import('#node-lazy/jobs/save/unfinished-model');
-  return async (out: string, trained: TrainedModel, { training, writers }: WriteRequest) => {
+  return async (
+    out: string,
+    trained: TrainedModel,
+    { training, writers, idleHost }: WriteRequest,
+  ) => {
     const card = { version: PERPETUUM_VERSION, options: job.options, training, world: writers };
     let release: (() => void) | undefined;
     // Only rank 0 knows whether the training was stopped early.
@@ -103,7 +109,11 @@ function createGuardedWriter(job: TrainJob, { host, world }: SaveContext, warn: 
       release = reserved?.release;
       return reserved?.path ?? out;
     });
-    const saving = saveModel(folder, host.arena, trained, { ...card, permissionsFrom: out });
+    const saving = saveModel(folder, host.arena, trained, {
+      ...card,
+      permissionsFrom: out,
+      idleHost,
+    });
     const modelHash = await saving.finally(() => release?.());
     if (folder !== out) {
       other = folder;
@@ -132,8 +142,12 @@ function createWriter(job: TrainJob, { host, world }: SaveContext, warn: Warn) {
   ): Promise<SaveResult> => {
     const { trained } = scored;
     if (path === undefined)
-      return { modelHash: await hashModel(host.arena, trained, writers), out: null };
-    return write(path, trained, { training: createTrainingMetadata(job, scored), writers });
+      return { modelHash: await hashModel(host.arena, trained, writers, host), out: null };
+    return write(path, trained, {
+      training: createTrainingMetadata(job, scored),
+      writers,
+      idleHost: host,
+    });
   };
   /** Writes to `path`, or to the fallback `fallbackOut` if that fails. */
   const writeWithFallback = async (path: string, scored: ScoredOutcome): Promise<SaveResult> => {

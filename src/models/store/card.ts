@@ -7,6 +7,7 @@ import { cardTrainingShape, translateResult } from '../../base/stored-names/resu
 import { redactStrings } from '../../base/files/address.ts';
 import { forgetStoredCode } from '../../base/program-path.ts';
 import { attempt } from '../../base/attempt.ts';
+import { limits } from '../../base/limits.ts';
 import { SystemError } from '../../base/errors.ts';
 import { getThresholds } from '../../data/cells/thresholds.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
@@ -127,8 +128,20 @@ export type ModelCard = {
 };
 
 /** Hashes the content, not its formatting: line endings and whitespace may change when a card is copied. */
-function computeChecksum(card: object): string {
-  return createHash('sha256').update(JSON.stringify(card)).digest('hex');
+const computeChecksum = (compact: string): string =>
+  createHash('sha256').update(compact).digest('hex');
+
+/** The card with its checksum. Each field is converted to text once, and again with indentation only if it is short. */
+function formatCard(card: object): string {
+  const fields = Object.entries(card).flatMap(([key, value]: [string, unknown]) =>
+    value === undefined ? [] : { key: JSON.stringify(key), value, text: JSON.stringify(value) },
+  );
+  const checksum = computeChecksum(`{${fields.map(({ key, text }) => `${key}:${text}`).join()}}`);
+  const lines = fields.map(({ key, value, text }) => {
+    const isLong = text.length > limits.indentedCardBytes;
+    return `  ${key}: ${isLong ? text : JSON.stringify(value, null, 2).replaceAll('\n', '\n  ')},\n`;
+  });
+  return `{\n${lines.join('')}  "checksum": "${checksum}"\n}\n`;
 }
 
 /** A custom algorithm gets its URLs unchanged, as data or as options, so they still have their secrets. */
@@ -176,8 +189,7 @@ export function serializeCard(standard: Omit<ModelCard, 'format'>): string {
     'program' in card.facts
       ? redactProgramCard(card)
       : { options: toStoredOptions(card.model, card.options) };
-  const versioned = { format: chooseFormatVersion(card), ...card, ...stored };
-  return JSON.stringify({ ...versioned, checksum: computeChecksum(versioned) }, null, 2) + '\n';
+  return formatCard({ format: chooseFormatVersion(card), ...card, ...stored });
 }
 
 /** The options of a card, by their standard names. */
@@ -201,8 +213,12 @@ const isObject = (value: unknown): value is object => typeof value === 'object' 
 
 const tryParseJson = (text: string): unknown => attempt(() => JSON.parse(text) as unknown);
 
+const sealedEnd = /"modelHash": "[0-9a-f]{64}",\s*"checksum": "[0-9a-f]{64}"\s*\}\s*$/;
+
 /** True if a model.json belongs to another program. False for invalid JSON, which may be a damaged card. */
 export function isForeignCard(text: string): boolean {
+  // A card with millions of categories takes long to parse.
+  if (/^\{\s*"format": \d+,\s*"model"/.test(text) && sealedEnd.test(text.slice(-200))) return false;
   const card = tryParseJson(text);
   return card !== undefined && !(isObject(card) && 'modelHash' in card && 'facts' in card);
 }
@@ -232,7 +248,7 @@ export function parseCard(
   if (typeof model !== 'string' || !isObject(facts) || !/^[0-9a-f]{64}$/.test(modelHash ?? '')) {
     refuse('lacks "model", "facts" or "modelHash"');
   }
-  if (checksum !== undefined && checksum !== computeChecksum(card)) {
+  if (checksum !== undefined && checksum !== computeChecksum(JSON.stringify(card))) {
     refuse('was changed after it was saved: its checksum differs', `restore it, or ${remedy}`);
   }
   const named = ('program' in facts! ? card : forgetStoredCode(card)) as ModelCard;

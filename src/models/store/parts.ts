@@ -26,6 +26,7 @@ import {
   gatherTensorRows,
   type TensorSlice as Slice,
 } from '../core/save/exchange.ts';
+import { createBlockHasher } from './hashing.ts';
 import { isShardedTensor } from './windows.ts';
 import type { HostGroup } from './host-group.ts';
 
@@ -210,17 +211,16 @@ async function writePart(
   blocks: AsyncIterable<Uint8Array>,
 ): Promise<WeightsPart> {
   const file = await destination.open();
-  const hashes: Uint8Array[] = [];
+  const hasher = createBlockHasher();
   let bytes = 0;
   const write = async (chunk: Uint8Array) => {
-    hashes.push(sha256Digest(chunk));
     bytes += chunk.length;
-    await file.write(chunk);
+    await Promise.all([hasher.add(chunk), file.write(chunk)]);
   };
   try {
     await write(encodePartHeader(slices));
     for await (const block of blocks) await write(block);
-    const sha256 = Buffer.concat(hashes);
+    const sha256 = await hasher.finish();
     const name = pendingWeightsName(sha256Digest(sha256).toString('hex'));
     await file.finish(name);
     return { file: name, bytes, sha256: sha256.toString('base64') };

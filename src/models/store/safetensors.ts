@@ -64,20 +64,31 @@ export const toStreamedTensor = (tensor: NamedTensor): StreamedTensor => ({
   chunks: iterateChunks(tensor),
 });
 
+/** A SHA-256 in hexadecimal. A chunk must not change until its `update` has ended. */
+export type Hasher = {
+  update(chunk: Uint8Array): unknown;
+  digest(): string | Promise<string>;
+};
+
+function createHasher(): Hasher {
+  const hash = createHash('sha256');
+  return { update: (chunk) => hash.update(chunk), digest: () => hash.digest('hex') };
+}
+
 /** Writes `tensors` to `file`; returns the SHA-256 of the bytes. */
 export async function writeSafetensors(
   file: { write(chunk: Uint8Array): Promise<void> },
   tensors: readonly StreamedTensor[],
+  hasher = createHasher(),
 ): Promise<string> {
-  const hash = createHash('sha256');
   const write = async (chunk: Uint8Array) => {
-    const written = file.write(chunk);
-    hash.update(chunk);
-    await written;
+    // Both end before a failure is passed on, so the hasher is idle afterwards.
+    for (const done of await Promise.allSettled([file.write(chunk), hasher.update(chunk)]))
+      if (done.status === 'rejected') throw done.reason;
   };
   await write(encodeSafetensorsHeader(tensors));
   for (const { chunks } of tensors) for await (const chunk of chunks) await write(chunk);
-  return hash.digest('hex');
+  return hasher.digest();
 }
 
 /** The metadata of a file that a write changes. */

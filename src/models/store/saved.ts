@@ -87,7 +87,7 @@ async function withFolder<T>(
   }
 }
 
-type SaveOptions = {
+type SaveOptions = Pick<HostGroup, 'idleHost'> & {
   /** The hosts that save the model together, each with its shard or with a copy of the whole. All of them make the call. */
   readonly world?: World | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -103,7 +103,7 @@ export const saveModel = (
   path: string,
   arena: Arena,
   trained: TrainedModel,
-  { world, signal, permissionsFrom, ...card }: CardFields & SaveOptions,
+  { world, signal, permissionsFrom, idleHost, ...card }: CardFields & SaveOptions,
 ): Promise<string> =>
   withHostGroup(arena, world, async (group) => {
     const withDestination = isAddress(path)
@@ -111,7 +111,7 @@ export const saveModel = (
       : withFolder;
     return withDestination(path, { ...group, permissionsFrom }, async (destination) => {
       const weights = await writeWeights(
-        group,
+        { ...group, idleHost },
         trained,
         destination && stopOnAbort(destination, signal),
       );

@@ -15,6 +15,7 @@ import {
   weightsName,
   type WeightsDestination,
 } from './model-folder.ts';
+import { withWorkerHasher } from '#node/models/store/hashing';
 import { streamTensor } from './windows.ts';
 import type { HostGroup } from './host-group.ts';
 import { throwIfAborted } from '../../base/abort.ts';
@@ -63,12 +64,13 @@ export async function writeWeights(
   // Only rank 0 writes; other hosts send their rows.
   const file = await (group.rank === 0 && destination ? destination : nullDestination).open();
   try {
-    const modelHash = await writeSafetensors(
-      file,
-      tensors.map((tensor) => {
-        const { name, shape, type = 'F32' } = tensor;
-        return { name, shape, type, chunks: streamTensor(group, tensor) };
-      }),
+    const streamed = tensors.map((tensor) => {
+      const { name, shape, type = 'F32' } = tensor;
+      return { name, shape, type, chunks: streamTensor(group, tensor) };
+    });
+    const bytes = group.rank === 0 ? sumBy(tensors, tensorBytes) : 0;
+    const modelHash = await withWorkerHasher(group, bytes, (hasher) =>
+      writeSafetensors(file, streamed, hasher),
     );
     await file.finish(pendingWeightsName(modelHash));
     return { modelHash };
@@ -89,9 +91,14 @@ export const stopOnAbort = (
 });
 
 /** The hash that identifies a model: SHA-256 of its weights.safetensors, or of its parts. `world`: see saveModel. */
-export const hashModel = (arena: Arena, trained: TrainedModel, world?: World): Promise<string> =>
+export const hashModel = (
+  arena: Arena,
+  trained: TrainedModel,
+  world?: World,
+  idleHost?: HostGroup['idleHost'],
+): Promise<string> =>
   withHostGroup(arena, world, async (group) => {
-    return (await writeWeights(group, trained, nullDestination)).modelHash;
+    return (await writeWeights({ ...group, idleHost }, trained, nullDestination)).modelHash;
   });
 
 /** The contents of the two files of a saved model, by file name. */
@@ -104,7 +111,11 @@ export type ModelFiles = {
 export async function serializeModelFiles(
   arena: Arena,
   trained: TrainedModel,
-  { signal, ...card }: CardFields & { readonly signal?: AbortSignal | undefined },
+  {
+    signal,
+    idleHost,
+    ...card
+  }: CardFields & Pick<HostGroup, 'idleHost'> & { readonly signal?: AbortSignal | undefined },
 ): Promise<ModelFiles> {
   const header = encodeSafetensorsHeader(
     trained.tensors.map((tensor) => ({ ...tensor, type: tensor.type ?? 'F32' })),
@@ -119,7 +130,7 @@ export async function serializeModelFiles(
   };
   const destination = stopOnAbort({ open: () => Promise.resolve({ ...file, write }) }, signal);
   const weights = await withHostGroup(arena, undefined, (group) =>
-    writeWeights(group, trained, destination),
+    writeWeights({ ...group, idleHost }, trained, destination),
   );
   const { model, facts } = trained;
   return {

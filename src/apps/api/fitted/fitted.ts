@@ -206,7 +206,7 @@ class LazyTensor implements Tensor {
 }
 
 /**
- * A lazy `copyModelToHost`, for calls that need few rows of a large model. `tensor.lay(range)` copies only the rows in the range.
+ * A lazy `copyModelToHost`, for calls that need few rows of a large model at a time. `tensor.lay(range)` copies only the rows in the range.
  * The first read of `tensor.at` copies the whole tensor. The caller must not release arena memory while it uses the
  * model.
  */
@@ -341,8 +341,12 @@ export async function saveFitted(
   checkSignal(signal);
   const directory = toPath(folder, 'save takes the path or URL of a folder');
   const save = () =>
-    withModelOnHost({ fitted, options: addSignal({}, signal) }, ({ host }, trained) =>
-      saveModel(directory, host.arena, trained, { ...createModelCard(fitted), signal }),
+    withModelOnHost({ fitted, options: addSignal({}, signal), isLazy: true }, ({ host }, trained) =>
+      saveModel(directory, host.arena, trained, {
+        ...createModelCard(fitted),
+        signal,
+        idleHost: host,
+      }),
     );
   await withReservedFolder(directory, save).catch((thrown: unknown) => {
     throw applyWording(thrown, libraryWording);
@@ -354,8 +358,12 @@ export const serializeFitted = (
   fitted: Fitted,
   signal: AbortSignal | undefined,
 ): Promise<ModelFiles> =>
-  withModelOnHost({ fitted, options: addSignal({}, signal) }, ({ host }, trained) =>
-    serializeModelFiles(host.arena, trained, { ...createModelCard(fitted), signal }),
+  withModelOnHost({ fitted, options: addSignal({}, signal), isLazy: true }, ({ host }, trained) =>
+    serializeModelFiles(host.arena, trained, {
+      ...createModelCard(fitted),
+      signal,
+      idleHost: host,
+    }),
   );
 
 /** Adds what the card of the saved model `name` says about its training, and warns if that was stopped early. */

@@ -152,10 +152,11 @@ export class SharedIndex {
   }
 
   save(directory: string, { signal }: Call): Promise<void> {
-    const write = async ({ host: { arena } }: { readonly host: JobHost }) => {
+    const write = async ({ host }: { readonly host: JobHost }) => {
+      const { arena } = host;
       const stored = await runCooperatively(storeIndex(arena, this.settings, this.vectors), signal);
       const card = { version: PERPETUUM_VERSION, options: {}, training: {} };
-      await saveModel(directory, arena, stored, { ...card, signal });
+      await saveModel(directory, arena, stored, { ...card, signal, idleHost: host });
     };
     const save = async () => {
       const upkeep = this.vectors?.upkeep;

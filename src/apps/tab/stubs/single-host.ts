@@ -2,6 +2,7 @@
 import { unchecked, type BoundsChecker } from '../../../engine/runtime/bounds.ts';
 import type { Prefetcher } from '../../../engine/runtime/prefetcher.ts';
 import type * as ratings from '../../../models/factors/mf/redistribute.ts';
+import type * as hashing from '../../../models/store/hashing.ts';
 import type * as forest from '../../../models/trees/forest/replicate.ts';
 
 export const createBoundsChecker = (): BoundsChecker => unchecked;
@@ -16,6 +17,8 @@ export const replicateBins: typeof forest.replicateBins = (_session, _data, loca
 export const replicateRowValues: typeof forest.replicateRowValues = (_session, _data, { at }) =>
   Promise.resolve(at);
 
+export const withWorkerHasher: typeof hashing.withWorkerHasher = (_group, _bytes, use) =>
+  use(undefined);
 
 export const isEvaluatedOnThreads = () => false;
 export const createGather = () => undefined;
