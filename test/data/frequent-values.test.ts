@@ -6,7 +6,7 @@ import { createPrng } from '../../src/base/prng.ts';
 import { probeFiles } from '../../src/data/load/files.ts';
 import { withSession, type Session } from '../../src/data/load/session.ts';
 import type { Probes } from '../../src/data/probe/shapes.ts';
-import { findFrequentValues } from '../../src/data/table/frequent-values.ts';
+import { decodeCounts, findFrequentValues } from '../../src/data/table/frequent-values.ts';
 import { inferTable } from '../../src/data/table/infer-types.ts';
 import { admitManyCategories } from '../../src/data/table/many-categories.ts';
 import { markGroupColumn } from '../../src/data/table/profile.ts';
@@ -70,11 +70,25 @@ for (const hosts of [1, 3]) {
           codes: [],
         });
         assert.is(found.get(0)!.distinct, ranked.length);
-        assert.equal([...found.get(0)!.texts], ranked.slice(0, limit));
+        const { values, readCounts } = found.get(0)!;
+        assert.equal([...readCounts()], ranked.slice(0, limit));
+        assert.equal(values, [...readCounts().keys()]);
         assert.is(passes > 1, size === huge);
       }
     }).then(() => undefined));
 }
+
+test('frequent values: invalid bytes that decode to the same text are one value', () => {
+  const lines = Buffer.from('a\xff\nb\na\xfe\n', 'latin1');
+  const { values, readCounts } = decodeCounts({ size: 3, lines, counts: Uint32Array.of(5, 3, 2) });
+  assert.equal(
+    [values, [...readCounts().values()]],
+    [
+      ['a\ufffd', 'b'],
+      [7, 3],
+    ],
+  );
+});
 
 test('frequent values: a host of four receives less than one copy of the distinct values', async () => {
   let received = 0;

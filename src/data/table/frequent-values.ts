@@ -83,7 +83,7 @@ async function countBucket(
   return ranked;
 }
 
-function decodeCounts({ lines, counts }: ValueList): Omit<FrequentValues, 'distinct'> {
+export function decodeCounts({ lines, counts }: ValueList): Omit<FrequentValues, 'distinct'> {
   const text = Buffer.from(lines).toString();
   const strings = text.split('\n', counts.length);
   let texts: Map<string, number> | undefined;
