@@ -108,7 +108,7 @@ test('splits: a holdout of 1/k of independent rows equals the first of k folds',
       const [first] = runToCompletion(createCrossValidationSplits(made, { folds, randomState: 1 }));
       assert.equal(
         runToCompletion(createHoldoutSplit(made, { share: 1 / folds, randomState: 1 })),
-        first,
+        { train: first!.train, holdout: first!.holdout },
         `1 of ${folds}`,
       );
     }

@@ -104,7 +104,7 @@ function addLazyArrays<X extends Numbers>(X: Partial<X>, names: readonly (keyof 
 }
 
 /**
- * A selection (row-selection.ts) of a matrix that nobody changes. Undefined unless X is a flat or sparse matrix of typed arrays.
+ * A selection of the rows of a matrix that nobody changes. Undefined unless X is a flat or sparse matrix of typed arrays.
  * @throws ERR_CONFIG for an invalid shape
  */
 export function* selectMatrixRows(X: Numbers, selected: Int32Array): Steps<Numbers | undefined> {
