@@ -164,7 +164,13 @@ onEveryBuild('hnsw_walk and hnsw_scan: the nearest allowed points, with distance
       kernels.hnsw_begin(search.at);
       assert.is(kernels.hnsw_walk(search.at), ending);
       if (ending === GAVE_UP) kernels.hnsw_scan(count, 0, search.at);
-      assert.is(kernels.hnsw_finish(search.at), 4);
+      // In steps, as a long list is finished.
+      if (d % 2)
+        assert.equal(
+          [3, 3].map((keys) => kernels.hnsw_finish_farthest(keys, search.at)),
+          [1, 0],
+        );
+      else assert.is(kernels.hnsw_finish(search.at), 4);
       const [ranks, cells] = [lab.f32(search.get('found'), 8), lab.i32(search.get('found'), 8)];
       const allowed = upTo(count).filter((i) => i % step === 0);
       const nearest = sortByDistance(points, x, allowed).slice(0, 4);
