@@ -88,7 +88,8 @@ export function createBatchStore({ memoryBytesMax = Infinity, directory }: Store
           packBatch(resolved, (bytes) => new ArrayBuffer(bytes)),
         );
       }
-      const shared = batch.columns.map(findSharedBuffers);
+      // The sources of a stream would stay in memory, beyond the limit.
+      const shared = memoryBytesMax < Infinity ? [] : batch.columns.map(findSharedBuffers);
       const columns = batch.columns.map((column, i) =>
         shared[i] ? column : resolveColumn(column),
       );

@@ -54,9 +54,11 @@ test('a batch of shared columns has only their rows, once', async () => {
   }
 });
 
-test('private columns, and batches that go to a file, are copied', async () => {
+test('private columns, and those of a store with a memory limit, are copied', async () => {
   const rows = drawRows(100);
   assert.equal((await storeAndRead(privateColumns, rows)).stored.sources, []);
+  const limited = await storeAndRead(sharedColumns, rows, { memoryBytesMax: 2 ** 20 });
+  assert.equal(limited.stored.sources, []);
   assert.ok(
     'path' in (await storeAndRead(sharedColumns, rows, { memoryBytesMax: 0 })).stored.location,
   );
