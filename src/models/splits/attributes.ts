@@ -51,7 +51,7 @@ export const findShard = ({ rows, shard }: RowAttributes): RowShard =>
 /** Row indices, ascending. Reading `train` may list its rows anew, so keep those of only one fold at a time. */
 export type Split = Readonly<Record<'train' | 'holdout', Int32Array>> & {
   /** If set, `train` has all rows but those of `holdout`. */
-  readonly isComplete?: true;
+  readonly trainsOnRest?: true;
 };
 
 /** The attributes of some rows, without their cells. */

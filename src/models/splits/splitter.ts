@@ -161,7 +161,7 @@ function splitAtEach(parts: Int32Array, count: number): Split[] {
         return last.train;
       },
       holdout,
-      isComplete: true,
+      trainsOnRest: true,
     };
   });
 }

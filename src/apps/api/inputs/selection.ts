@@ -195,14 +195,14 @@ export function* selectRows(X: Data, y: Target | undefined, rows: Int32Array): S
 }
 
 /** Like `selectRows`, but a matrix of typed arrays is not copied. Undefined for other data. */
-export function* selectPackedRows(
+export function* selectMatrixPart(
   X: Data,
   y: Target | undefined,
   rows: Int32Array,
 ): Steps<RowSubset | undefined> {
-  const packed = isDataTable(X) || isRows(X) ? undefined : yield* selectMatrixRows(X, rows);
+  const part = isDataTable(X) || isRows(X) ? undefined : yield* selectMatrixRows(X, rows);
   const isTyped = typeof y === 'object' && isNumberArray(y);
   return (
-    packed && { X: packed, y: isTyped ? yield* takeValues(y, rows) : yield* selectLabels(y, rows) }
+    part && { X: part, y: isTyped ? yield* takeValues(y, rows) : yield* selectLabels(y, rows) }
   );
 }

@@ -46,8 +46,8 @@ export function* findCommonPositive(
   const sums = [all];
   for (const split of splits) {
     // Listing the training rows takes longer than a subtraction.
-    const own = yield* sumSides(sides, weights, split.isComplete ? split.holdout : split.train);
-    sums.push(split.isComplete ? own.map((held, side) => all[side]! - held) : own);
+    const own = yield* sumSides(sides, weights, split.trainsOnRest ? split.holdout : split.train);
+    sums.push(split.trainsOnRest ? own.map((held, side) => all[side]! - held) : own);
   }
   const counts = sums.map((own) => classes.map((label) => own[found.indexOf(label)] ?? 0));
   const choices = counts.map((rows) => choosePositiveClass(classes.map(String), rows));

@@ -18,7 +18,7 @@ import {
   countRows,
   readRowValues,
   readValues,
-  selectPackedRows,
+  selectMatrixPart,
   selectRows,
   type Data,
   type Target,
@@ -204,8 +204,8 @@ export type FoldPart = RowSubset & { readonly metadata: RowMetadata };
 export function* selectPart({ X, y, metadata }: FoldPart, rows: Int32Array, isPrivate = false) {
   // Listing a fold's rows takes a step, and so does selecting those of a table.
   yield;
-  const packed = isPrivate ? yield* selectPackedRows(X, y, rows) : undefined;
-  const part = packed ?? (yield* selectRows(X, y, rows));
+  const selected = isPrivate ? yield* selectMatrixPart(X, y, rows) : undefined;
+  const part = selected ?? (yield* selectRows(X, y, rows));
   yield;
   if (isPrivate) markCaptured(part.X);
   return { ...part, metadata: yield* takeMetadata(metadata, rows) };
