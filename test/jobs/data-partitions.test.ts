@@ -40,13 +40,17 @@ test('partitions: default counts match the manual', () => {
     sizes.map((size) => countRowPartitions(size)),
     [16, 16, 32, 128, 128, 512],
   );
-  assert.equal(sizes.map(countGridPartitions), [8, 8, 16, 16, 32, 64]);
+  assert.equal(sizes.map(countGridPartitions), [8, 16, 16, 16, 32, 64]);
+  assert.equal(
+    [2e6, 2.1e6].map((entries) => countGridPartitions({ entries })),
+    [8, 16],
+  );
   const options = { blocks: 0, rank: 4 };
   const grids = sizes.map(
     ({ entries: count }) =>
       mfShape({ data: { kind: 'ratings', count, items: 9 }, options } as never).grid,
   );
-  assert.equal(grids, [8, 8, 16, 16, 32, 64]);
+  assert.equal(grids, [8, 16, 16, 16, 32, 64]);
   assert.is(countRowPartitions({ entries: 537e6, columns: 2e6 }), 64);
   assert.is(countRowPartitions({ entries: 537e6, columns: 28 }, { batchSize: 100 }), 16);
   assert.is(countRowPartitions({ entries: 1e15, columns: 28 }), limits.partitionsMax);

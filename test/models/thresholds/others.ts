@@ -4,7 +4,7 @@ import { minPartitions } from '../../../src/base/world.ts';
 import { sparseBytes } from '../../../src/models/clusters/assignment.ts';
 import { minTextColumns } from '../../../src/models/clusters/kmeans.ts';
 import {
-  gridEntries,
+  wideGridEntries,
   partitionEntries,
 } from '../../../src/models/core/parallel/partition-count.ts';
 import { chooseRowPartitions } from '../../../src/models/core/parallel/single-host.ts';
@@ -181,7 +181,7 @@ export const otherThresholds: readonly Threshold[] = [
   },
   {
     name: 'mf, ratings: a grid of 8 or of 16 blocks a side',
-    limit: 16 ** 3 * gridEntries,
+    limit: wideGridEntries,
     measure: (rows) =>
       measureLoss('mf --solver sgd --n-components 4 --max-iter 5', 'rmse', drawRatings(rows)),
     isLong: true,

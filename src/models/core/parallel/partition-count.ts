@@ -44,14 +44,16 @@ export function countRowPartitions(
 }
 
 /** A grid of side G needs G³ times this many entries. */
-export const gridEntries = 2 ** 11;
+const gridEntries = 2 ** 11;
+/** From here on a training takes many seconds, so its grid has work for 16 threads. */
+export const wideGridEntries = 2 ** 21;
 
 /**
- * The side G of a rotation's grid: 16 from 8 million entries on, 32 from 67 million, 64 from 537 million. It grows slowly,
+ * The side G of a rotation's grid: 16 from 2 million entries on, 32 from 67 million, 64 from 537 million. It grows slowly,
  * because a pass has G² blocks and G barriers, and reads each parameter G times.
  */
 export const countGridPartitions = ({ entries }: Pick<DataSize, 'entries'>): number =>
-  roundPartitions(Math.cbrt(entries / gridEntries), 8);
+  roundPartitions(Math.cbrt(entries / gridEntries), entries < wideGridEntries ? 8 : 16);
 
 export const measureData = (data: Dataset): DataSize => ({
   entries: countEntries(data),
