@@ -2,7 +2,6 @@
 //
 //   (no option)      static checks and the quick tier (tests/tiers.mjs)
 //   --full           static checks and every file; with --rest, only the slower files
-//   --seconds N      after this time, starts no file whose functions other files have run (tests/deadline.mjs)
 //   --all            the same with the long cases
 //   --engine         the types and tests of src/engine
 //   --only A,B       the files with A or B in their names; builds only what they need
@@ -14,7 +13,6 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { setup, setupLongTests, setupTests } from './setup.mjs';
 import { engineCheck, listChecks } from './tests/checks.mjs';
-import { listOverlapping } from './tests/deadline.mjs';
 import { durations, recordDurations, sumSeconds } from './tests/durations.mjs';
 import { countTests, mapToSources, resetChildCpuSeconds, runNode } from './tests/process.mjs';
 import {
@@ -44,7 +42,6 @@ const { values: options } = parseArgs({
     changed: flag,
     since: { type: 'string', default: 'HEAD' },
     only: { type: 'string' },
-    seconds: { type: 'string' },
   },
 });
 
@@ -69,7 +66,7 @@ const { bundlePackage } = await import('./bundles/dist.mjs');
 const { writeDeclarations } = await import('./bundles/declarations.mjs');
 const { bundleTests, listLeanFlags, listTestArguments, probePackage } =
   await import('./tests/bundle.mjs');
-const { readCoverage, recordCoverage } = await import('./tests/coverage.mjs');
+const { recordCoverage } = await import('./tests/coverage.mjs');
 const { findNeeds, listBenchmarks, listTests, usesNpm } = await import('./tests/files.mjs');
 
 const isEditLoop = options.only !== undefined || options.changed;
@@ -178,26 +175,6 @@ async function runFiles(tests, checks = []) {
   for (const test of tests.filter(runsAlone)) await runFile(test);
 }
 
-/** The files that may be left out run last. The manual's tests check pages, whatever functions they run. */
-async function runWithDeadline(tests, seconds) {
-  const byName = new Map(tests.map((test) => [test.name, test]));
-  const isRequired = (name) => name.startsWith('docs-') || runsAlone({ name });
-  const later = listOverlapping([...byName.keys()], readCoverage().bitsByTest, isRequired);
-  await runFiles(
-    tests.filter(({ name }) => !later.includes(name)),
-    selectChecks(),
-  );
-  const late = [];
-  await runConcurrently(
-    later.map(
-      (name) => () => (process.uptime() < seconds ? runFile(byName.get(name)) : late.push(name)),
-    ),
-  );
-  if (late.length === 0) return;
-  console.log(`SKIPPED: ${late.length} files, since ${seconds} s have passed. To run them:`);
-  console.log(`npm run test:full -- --only ${late.join()}`);
-}
-
 function writeRecords(names) {
   recordDurations(names, measured);
   recordCoverage(names, new Map([...measured.keys()].map((name) => [name, probes.read(name)])));
@@ -253,7 +230,6 @@ if (tests.length === 0) {
 }
 await build(tests);
 if (options.record) await recordFiles(tests, allNames);
-else if (options.seconds) await runWithDeadline(tests, Number(options.seconds));
 else if (!options.wine) await runFiles(tests, selectChecks());
 const wineTests = options.wine
   ? tests

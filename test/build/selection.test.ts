@@ -155,16 +155,4 @@ test('npm test: the same files are quick if all times were recorded on a slower 
   }
 });
 
-test('--seconds: only files whose functions the others run may be left out, cheapest first', () => {
-  // Each bit is a function. `slow` and `twin` alone run the fourth, so one of them must stay.
-  const bits = { slow: 0b1011, twin: 0b1000, both: 0b11, first: 0b1, only: 0b100, page: 0 };
-  const seconds = { slow: 9, twin: 5, both: 3, first: 1, only: 7, page: 8 };
-  write('test/durations.json', JSON.stringify(seconds));
-  const code = `const { listOverlapping } = await import('./build/tests/deadline.mjs');
-    const bits = new Map(Object.entries(${JSON.stringify(bits)}).map(([name, byte]) => [name, [byte]]));
-    console.log(listOverlapping([...bits.keys()], bits).join(' '));
-    console.log(listOverlapping([...bits.keys()], bits, (name) => name === 'slow').join(' '));`;
-  assert.is(evaluate(folder, code), 'first slow\nfirst both twin\n');
-});
-
 test.run();
