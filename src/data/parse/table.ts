@@ -18,7 +18,7 @@ import type { StagedBatch, TablePass } from './feed.ts';
 import { readScratchText, recordSkipped, runKernel } from './kernel.ts';
 import { createCellRounder } from './round-cells.ts';
 import { callParseKernel, type LoaderThread } from './thread.ts';
-import { MAX_STRAYS, STRAY_LENGTH } from '../cells/unreadable.ts';
+import { collectUnreadable, STRAY_LENGTH } from '../cells/unreadable.ts';
 
 const gapCodes = {
   fill: IMPUTE_MISSING,
@@ -28,7 +28,7 @@ const gapCodes = {
   plain: ONLY_PLAIN,
 };
 
-/** The distinct unreadable texts of the tally at `at`, in order: one more than a schema records, at most. */
+/** The distinct unreadable texts of the tally at `at`. */
 function listUnreadTexts({ thread, lines, done }: StagedBatch, at: number): UnreadText[] {
   const { arena, u32 } = thread;
   const tally = viewStruct(arena, Tally, at);
@@ -39,17 +39,15 @@ function listUnreadTexts({ thread, lines, done }: StagedBatch, at: number): Unre
     column.get('cells'),
     column.get('entries'),
   ];
-  const texts = new Map<string, { text: string; line: number; cells: number }>();
+  const texts = collectUnreadable<UnreadText>();
   for (const row of arena.i32.subarray(first / 4, first / 4 + tally.get('unread'))) {
     const entry = entries / 4 + 2 * u32[cells / 4 + 2 * row]!;
     const bytes = Math.min(u32[entry + 1]! - u32[entry]!, 8 * STRAY_LENGTH);
     const text = readScratchText(thread, u32[entry]!, bytes);
     const line = done.lines + (lines === 0 ? row : arena.i32[lines / 4 + row]!);
-    if (!texts.has(text)) texts.set(text, { text, line, cells: 0 });
-    texts.get(text)!.cells += 1;
-    if (texts.size > MAX_STRAYS) break;
+    texts.add({ text, line, cells: 1 });
   }
-  return [...texts.values()];
+  return texts.list();
 }
 
 /** Reads the kernel's tallies for each record of the plan. */

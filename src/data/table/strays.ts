@@ -11,8 +11,9 @@ import {
 import { createCellParser } from '../cells/parser.ts';
 import {
   describeReadable,
-  hashStray,
+  hashStrays,
   isKnownMissing,
+  isMissingWord,
   knowsStrays,
   mergeStrays,
   parsesCells,
@@ -79,12 +80,12 @@ export function checkUnreadable(table: ReadTable, probes: Probes, options: Sampl
 const countUnparsed = (column: ColumnStats | undefined) =>
   column === undefined ? 0 : column.unread + column.otherUnits;
 
-/** The strays that only a profile has seen: `all` is that of all rows, and `used` that of the encoded ones. */
+/** The unreadable texts that only a profile has seen: `all` is that of all rows, and `used` that of the encoded ones. */
 function findSkippedStrays(
   feature: NumberColumn,
   schema: Schema,
   { all, used }: { readonly all: ColumnStats; readonly used: ColumnStats | undefined },
-): NumberColumn['strays'] {
+): readonly string[] | 'any' {
   // A profile does not list plain numbers, which are strays among dates, for example.
   const needsTexts = (feature.kind !== 'number' || feature.part) && all.others > all.numbers;
   if (needsTexts && all.numbers > (used?.numbers ?? 0)) return 'any';
@@ -94,7 +95,7 @@ function findSkippedStrays(
   );
   const listed = sumBy(texts, ([text, cells]) => cells - (used?.texts.get(text) ?? 0));
   if (all.many && countUnparsed(all) - countUnparsed(used) > listed) return 'any';
-  return texts.flatMap(([text]) => (isKnownMissing(feature, text) ? [] : hashStray(text)));
+  return texts.map(([text]) => text);
 }
 
 /** Adds the strays of the rows to a fitted schema. `allColumns`: the profile with the rows that training has skipped. */
@@ -115,11 +116,11 @@ export function addStrays(
     if (!parsesCells(feature)) return feature;
     const field = fields.get(feature.to) ?? -1;
     const [all, used] = [allColumns?.[field], table.columns?.[field]];
-    const strays = mergeStrays([
-      feature.strays,
-      found.get(feature.to)?.map(({ text }) => hashStray(text)),
-      all && findSkippedStrays(feature, schema, { all, used }),
-    ]);
+    const skipped = all ? findSkippedStrays(feature, schema, { all, used }) : [];
+    if (skipped === 'any') return { ...feature, strays: skipped };
+    const texts = [...(found.get(feature.to) ?? []).map(({ text }) => text), ...skipped];
+    const unknown = texts.filter((text) => !isMissingWord(feature, text));
+    const strays = mergeStrays([feature.strays, hashStrays(unknown)]);
     return strays === undefined ? feature : { ...feature, strays };
   });
   return { ...schema, features };

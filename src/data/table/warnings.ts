@@ -14,7 +14,7 @@ import { plainRange, type ColumnStats } from './column-stats.ts';
 import type { FeatureColumn } from '../../engine/dataset/schema.ts';
 import type { FieldMapping } from './field-mapping.ts';
 import { findSourceLine } from '../convert/record-lines.ts';
-import { MAX_STRAYS } from '../cells/unreadable.ts';
+import { collectUnreadable } from '../cells/unreadable.ts';
 import { inferSign } from './numbers.ts';
 
 export type LocatedText = UnreadText & { readonly path: string };
@@ -35,13 +35,9 @@ const createTally = (): HostTally => ({ sum: [], count: 0, least: Infinity, larg
 
 /** `all` is in the order of the rows, and not empty. */
 function mergeUnread(all: readonly Unread[]): Unread {
-  const texts = new Map<string, LocatedText>();
-  for (const more of all.flatMap((unread) => unread.texts)) {
-    const first = texts.get(more.text);
-    if (first !== undefined) texts.set(more.text, { ...first, cells: first.cells + more.cells });
-    else if (texts.size <= MAX_STRAYS) texts.set(more.text, more);
-  }
-  return { ...all[0]!, cells: sumBy(all, ({ cells }) => cells), texts: [...texts.values()] };
+  const texts = collectUnreadable<LocatedText>();
+  for (const more of all.flatMap((unread) => unread.texts)) texts.add(more);
+  return { ...all[0]!, cells: sumBy(all, ({ cells }) => cells), texts: texts.list() };
 }
 
 function mergeTallies(all: readonly HostTally[]): HostTally {

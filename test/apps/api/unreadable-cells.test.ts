@@ -1,4 +1,4 @@
-// A cell that a model cannot read is an error when it predicts, unless its training data had that text.
+// A cell that a model cannot read is an error when it predicts, unless its training data had one like it.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -133,6 +133,39 @@ test('a saved model has its strays as hashes, and one without the record takes a
   assert.is(predict('nine'), predict(null));
 });
 
+test('a prediction reads a cell as training read its like, and refuses any other', async () => {
+  const likes = [
+    ['weight', ['9000 g'], ['12.5g', '-1,200 G'], ['9 lb', 'nine']],
+    ['cost', ['€12'], ['€ 1,250.50'], ['£12']],
+    ['weight', ['0.43/0.45'], ['12 / 13.5'], ['12-13', '1/2/3']],
+    ['weight', ['4o8,035'], ['1O5', '12.l5'], ['12 ft 5']],
+    ['sent', ['2021-13-45'], ['2022-14-01'], ['45/45/2021']],
+    ['size', ['ask Ann', 'later'], ['broken'], ['9 kg']],
+    ['size', ['ask Ann', 'unknown'], [], ['broken']],
+  ] as const;
+  for (const [name, seen, alike, others] of likes) {
+    const all = rows.map((row, i) => ({ ...row, [name]: seen[i - 50] ?? row[name] }));
+    const model = await new Ridge({ threads: 1, alpha: 1 }).fit(all, 'price');
+    const toRow = (cell: string | null) => ({ ...rows[0], [name]: cell });
+    const missing = model.predictOne(toRow(null));
+    for (const cell of alike) {
+      assert.is(model.predictOne(toRow(cell)), missing, cell);
+      assert.ok(Math.abs((await model.predict([...rows, toRow(cell)])).at(-1) - missing) < 1e-3);
+    }
+    for (const cell of others) {
+      assert.match(await captureRefusal(() => model.predictOne(toRow(cell))), /^ERR_DATA/);
+      assert.match(await captureRefusal(() => model.predict([...rows, toRow(cell)])), /^ERR_DATA/);
+    }
+  }
+});
+
+test('thousands of strays of one pattern do not hide another', async () => {
+  const all = Array.from({ length: 3000 }, (_, i) => ({ x: i % 2 ? i : `${i}/7`, y: i % 7 }));
+  const model = await new Ridge({ threads: 1, alpha: 1, table: { numeric: ['x'] } }).fit(all, 'y');
+  const refusal = await captureRefusal(() => model.predict([...all, { x: '3 gallons' }]));
+  assert.match(refusal, /^ERR_DATA rows\[3000\]/);
+});
+
 test('an update adds its strays, and refuses a column that is mostly unreadable', async () => {
   const model = await ridge().fit(rows, 'price');
   const update = (batch: readonly Row[]) => ridge().clone({ warmStart: model }).fit(batch, 'price');
@@ -165,7 +198,11 @@ test('held-out rows may have a stray that no other row has', async () => {
 });
 
 test('a column with too many strays to record takes any text', async () => {
-  const all = Array.from({ length: 2400 }, (_, i) => ({ x: i % 2 ? i : `no. x${i}y`, y: i % 7 }));
+  const spell = (i: number) => `${i}`.replace(/\d/g, (digit) => 'abcdefghij'[Number(digit)]!);
+  const all = Array.from({ length: 2400 }, (_, i) => ({
+    x: i % 2 ? i : `7 ${spell(i)}`,
+    y: i % 7,
+  }));
   const model = await new Ridge({ threads: 1, alpha: 1, table: { numeric: ['x'] } }).fit(all, 'y');
   assert.is((await model.predict(all)).length, all.length);
   assert.is(model.predictOne({ x: 'other' }), model.predictOne({ x: null }));
