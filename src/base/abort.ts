@@ -30,3 +30,14 @@ export function onAbort(signal: AbortSignal | undefined, listener: () => void): 
     if (listeners.size === 0) signal.removeEventListener('abort', notifyListeners);
   };
 }
+
+/** Waits for `work`, which goes on after an abort. @throws ERR_ABORTED as soon as `signal` fires */
+export function awaitUnlessAborted<T>(
+  work: Promise<T>,
+  signal: AbortSignal | undefined,
+): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const stopListening = onAbort(signal, () => reject(createAbortError(signal!)));
+    void work.then(resolve, reject).finally(stopListening);
+  });
+}

@@ -14,14 +14,18 @@ export const readPidNamespace = (): string | null =>
 export const readBootId = (): string | null =>
   attempt(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim()) ?? null;
 
+/** The kernel's id of the calling thread; undefined except on Linux. */
+export const readThreadId = (): number | undefined =>
+  attempt(() => Number(readlinkSync('/proc/thread-self').split('/').at(-1)));
+
 /**
- * The fields of /proc/PID/stat from the third on; undefined unless `hasOwnProc`. The second field is the program's name in
- * parentheses. It may contain any character, so parsing starts after the last ")".
+ * The fields of /proc/PID/stat, or of one thread's, from the third on; undefined unless `hasOwnProc`. The second field is the
+ * program's name in parentheses. It may contain any character, so parsing starts after the last ")".
  */
-export const readProcStat = (pid: number): readonly string[] | undefined =>
+export const readProcStat = (pid: number, thread?: number): readonly string[] | undefined =>
   attempt(() => {
     if (!hasOwnProc()) return undefined;
-    const text = readFileSync(`/proc/${pid}/stat`, 'latin1');
+    const text = readFileSync(`/proc/${pid}${thread ? `/task/${thread}` : ''}/stat`, 'latin1');
     return text.slice(text.lastIndexOf(')') + 2).split(' ');
   });
 

@@ -1,6 +1,6 @@
 // A lock file for a location that only one run may write to. It is created by an exclusive open, which also works on
-// network file systems. A lock is stale if its owner has ended. That is checked by process id if the owner has the
-// same host name, kernel and PID namespace; otherwise by whether it still touches the file.
+// network file systems. A lock is stale if the process or thread that holds it has ended. That is checked by their ids
+// if the holder has the same host name, Linux kernel and PID namespace; otherwise by whether it still touches the file.
 //
 // A restarted job takes over the locks of its earlier attempts, whose holders may live on without their launcher. A holder
 // on this machine is killed. One elsewhere finds the new lock at its next heartbeat, and kills itself.
@@ -9,9 +9,10 @@ import { readFileSync, rmSync } from 'node:fs';
 import { link, open, readFile, rename, rm, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { awaitUnlessAborted } from '../abort.ts';
 import { attempt } from '../attempt.ts';
 import { limits } from '../limits.ts';
-import { isRunning, readBootId, readPidNamespace, readProcStat } from '../running.ts';
+import { isRunning, readBootId, readPidNamespace, readProcStat, readThreadId } from '../running.ts';
 import { onEarlyExit } from './atomic-file.ts';
 
 /** `attempt` is undefined if the launch does not number its attempts. */
@@ -33,6 +34,8 @@ export type LockHolder = {
   readonly pid: number;
   /** Start time of the process, in the system's clock ticks; null if unknown. */
   readonly started: string | null;
+  /** A worker thread can be terminated, and then runs no exit handler. Undefined for the main thread, and if unknown. */
+  readonly thread?: { readonly id: number; readonly started: string } | undefined;
   readonly machine: string;
   /** PID namespace: containers on one machine do not see each other's processes. */
   readonly pidNamespace: string | null;
@@ -43,14 +46,23 @@ export type LockHolder = {
 
 export type Lock = { release(): void };
 
-/** Start time of a process, field 22 of /proc/PID/stat. It tells apart processes that reuse a process id. */
-const readStartTime = (pid: number): string | null => readProcStat(pid)?.[19] ?? null;
+/** Start time of a process or thread, field 22 of /proc/PID/stat. It tells apart those that reuse an id. */
+const readStartTime = (pid: number, thread?: number): string | null =>
+  readProcStat(pid, thread)?.[19] ?? null;
 
-/** This process as the holder of a lock. */
+function identifyThread(): LockHolder['thread'] {
+  const id = readThreadId();
+  if (id === undefined || id === process.pid) return undefined;
+  const started = readStartTime(process.pid, id);
+  return started === null ? undefined : { id, started };
+}
+
+/** This thread as the holder of a lock. */
 export const createLockHolder = (): LockHolder => ({
   run: randomUUID(),
   pid: process.pid,
   started: readStartTime(process.pid),
+  thread: identifyThread(),
   machine: hostname(),
   pidNamespace: readPidNamespace(),
   boot: readBootId(),
@@ -73,10 +85,10 @@ async function readHeartbeat(path: string): Promise<number | undefined> {
 }
 
 /** True if the modification time changes before the timeout. This avoids comparing the clocks of two machines. */
-async function hasHeartbeat(path: string): Promise<boolean> {
+async function hasHeartbeat(path: string, signal: AbortSignal | undefined): Promise<boolean> {
   const first = await readHeartbeat(path);
   for (let waited = 0; waited < limits.lockSilenceMs; waited += limits.lockHeartbeatMs / 4) {
-    await sleep(limits.lockHeartbeatMs / 4);
+    await awaitUnlessAborted(sleep(limits.lockHeartbeatMs / 4), signal);
     const now = await readHeartbeat(path);
     if (now === undefined) return false;
     if (now !== first) return true;
@@ -84,11 +96,11 @@ async function hasHeartbeat(path: string): Promise<boolean> {
   return false;
 }
 
-/** Undefined if the holder's process cannot be identified from here. */
-function isProcessAlive(holder: Partial<LockHolder>): boolean | undefined {
+/** Undefined if the holder cannot be identified from here. */
+function isAliveById(holder: Partial<LockHolder>): boolean | undefined {
   const self = createLockHolder();
   // Earlier releases wrote no boot id.
-  const { pid, started, machine, pidNamespace, boot = self.boot } = holder;
+  const { pid, started, thread, machine, pidNamespace, boot = self.boot } = holder;
   if (
     pid !== undefined &&
     machine === self.machine &&
@@ -97,20 +109,24 @@ function isProcessAlive(holder: Partial<LockHolder>): boolean | undefined {
   ) {
     if (!isRunning(pid)) return false;
     const now = readStartTime(pid);
-    if (now !== null && typeof started === 'string') return now === started;
+    if (now !== null && typeof started === 'string')
+      return now === started && (!thread || readStartTime(pid, thread.id) === thread.started);
   }
   return undefined;
 }
 
-const isHolderAlive = async (path: string, holder: Partial<LockHolder>): Promise<boolean> =>
-  isProcessAlive(holder) ?? hasHeartbeat(path);
+const isHolderAlive = async (
+  path: string,
+  holder: Partial<LockHolder>,
+  signal?: AbortSignal,
+): Promise<boolean> => isAliveById(holder) ?? hasHeartbeat(path, signal);
 
 /** Waits until a holder whose lock has been replaced can write no more. */
 async function evictHolder(holder: Partial<LockHolder>): Promise<void> {
-  if (isProcessAlive(holder) === true) attempt(() => process.kill(holder.pid!, 'SIGKILL'));
+  if (isAliveById(holder) === true) attempt(() => process.kill(holder.pid!, 'SIGKILL'));
   const pauseMs = limits.lockHeartbeatMs / 4;
   for (let waited = 0; waited < limits.lockSilenceMs; waited += pauseMs) {
-    if (isProcessAlive(holder) === false) return;
+    if (isAliveById(holder) === false) return;
     await sleep(pauseMs);
   }
 }
@@ -194,8 +210,11 @@ export async function isLockHeld(path: string): Promise<boolean> {
 
 const triesMax = 10;
 
-/** Takes the lock, or returns its holder. @throws the file system's error if the file cannot be created */
-export async function acquireLock(path: string): Promise<Lock | Partial<LockHolder>> {
+/** Takes the lock, or returns its holder. @throws ERR_ABORTED; the file system's error if the file cannot be created */
+export async function acquireLock(
+  path: string,
+  signal?: AbortSignal,
+): Promise<Lock | Partial<LockHolder>> {
   const self = createLockHolder();
   let holder: Partial<LockHolder> = {};
   let evicted: Partial<LockHolder> | undefined;
@@ -210,9 +229,9 @@ export async function acquireLock(path: string): Promise<Lock | Partial<LockHold
     // A holder that was killed may have written only a part of its JSON, and a crash leaves zeros.
     if (/^[^{\0]/.test(text)) throw new Error(`${path} is not a lock of Perpetuum`);
     holder = parse(text);
-    const isSelf = holder.pid === self.pid && isProcessAlive(holder) === true;
+    const isSelf = holder.pid === self.pid && isAliveById(holder) === true;
     if (!isSelf && supersedes(self.launch, holder.launch)) evicted = holder;
-    else if (await isHolderAlive(path, holder)) return holder;
+    else if (await isHolderAlive(path, holder, signal)) return holder;
     await removeStaleLock(path, holder);
   }
   return holder;

@@ -13,7 +13,7 @@ import { limits } from '../limits.ts';
 import type { Message } from '../message.ts';
 import { onEarlyExit, writeFileAtomic } from './atomic-file.ts';
 import { toWriteError } from './failure.ts';
-import { lockFolder, resultLockName } from './locked-folder.ts';
+import { lockFolder, resultLockName, type LockWait } from './locked-folder.ts';
 import { applyPermissionsAt, readPermissions, type Permissions } from './permissions.ts';
 import { dropSystemFiles } from './system-files.ts';
 
@@ -88,7 +88,7 @@ async function inheritPermissions(staged: string, old: string, around: Inherited
   }
 }
 
-type Replacement = {
+type Replacement = LockWait & {
   /** The folder as the user named it, for messages. */
   readonly what: Message;
   readonly layout: FolderLayout;
@@ -101,14 +101,16 @@ type Replacement = {
 /** Replaces entries of `directory` by those that `write` puts into a folder: all or none. @throws ERR_CONFIG, ERR_LIMIT */
 export async function replaceEntries(
   directory: string,
-  { what, layout, check, permissionsFrom = directory }: Replacement,
+  replacement: Replacement,
   write: (staging: string) => void | Promise<void>,
 ): Promise<void> {
+  const { what, layout, check, permissionsFrom = directory } = replacement;
+  const { waitMs = limits.saveWaitMs, signal } = replacement;
   const { lockName, stagingName } = layout;
   const staging = join(directory, stagingName);
   const removeStaging = () => rmSync(staging, { recursive: true, force: true });
   let cancelCleanup: (() => void) | undefined;
-  const lock = await lockFolder(directory, { what, lockName, waitMs: limits.saveWaitMs });
+  const lock = await lockFolder(directory, { what, lockName, waitMs, signal });
   try {
     if (isSwapping(directory, layout)) swapEntries(directory, layout);
     removeStaging();

@@ -42,6 +42,8 @@ export async function importModel(
   if (nodes === undefined) validateSavedModel(from, trained, { arena, rules });
   else await runTask({ from, imported: trained });
   const card = { version: PERPETUUM_VERSION, options: {}, training: { from } };
-  await withReservedFolder(to, () => saveModel(to, arena, trained, { ...card, signal }));
+  await withReservedFolder(to, { signal }, () =>
+    saveModel(to, arena, trained, { ...card, signal }),
+  );
   return model;
 }

@@ -2,6 +2,7 @@
 // run until the run ends.
 import { readdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { awaitUnlessAborted } from '../../base/abort.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import { dropSystemFiles } from '../../base/files/system-files.ts';
 import { SystemError } from '../../base/errors.ts';
@@ -11,7 +12,7 @@ import { isAddress } from '../../base/files/address.ts';
 import { toWriteError } from '../../base/files/failure.ts';
 import { makeFolder, openAtomicFile, type AtomicFile } from '../../base/files/atomic-file.ts';
 import { readLockRunId } from '../../base/files/lock.ts';
-import { lockFolder, removeCreatedFolders } from '../../base/files/locked-folder.ts';
+import { lockFolder, removeCreatedFolders, type LockWait } from '../../base/files/locked-folder.ts';
 import { readPermissions, type Permissions } from '../../base/files/permissions.ts';
 import { isTempName } from '../../base/files/temp-name.ts';
 import { isForeignCard, type ModelCard } from './card.ts';
@@ -86,9 +87,7 @@ export async function readModelPermissions(folders: readonly string[]) {
   return { card: card ?? weights, weights: weights ?? card };
 }
 
-export type Reservation = {
-  /** How long to wait for another run's lock. */
-  readonly waitMs?: number;
+export type Reservation = LockWait & {
   /** True for entries of the folder that are other outputs of the same command. */
   readonly isOwn?: ((name: string) => boolean) | undefined;
 };
@@ -170,6 +169,7 @@ export async function reserveFolder(
     what: msg`--out ${path}`,
     lockName,
     waitMs: reservation.waitMs,
+    signal: reservation.signal,
     check: () => checkFolder(directory, reservation),
   });
   reservations.set(directory, reservation);
@@ -184,15 +184,20 @@ export async function reserveFolder(
 
 /**
  * Calls `save` with the folder locked. Otherwise two runs that save there at once would remove each other's weights.
- * @throws ERR_CONFIG if another training holds the lock
+ * @throws ERR_CONFIG if another training holds the lock; ERR_ABORTED
  */
-export async function withReservedFolder<T>(path: string, save: () => Promise<T>): Promise<T> {
+export async function withReservedFolder<T>(
+  path: string,
+  { waitMs = limits.saveWaitMs, signal }: LockWait,
+  save: () => Promise<T>,
+): Promise<T> {
   // Buckets have no locks.
   if (isAddress(path)) {
-    await (await import('#node-lazy/models/store/remote-model')).checkAddress(path);
+    const { checkAddress } = await import('#node-lazy/models/store/remote-model');
+    await awaitUnlessAborted(checkAddress(path), signal);
     return save();
   }
-  const { release } = await reserveFolder(path, { waitMs: limits.saveWaitMs });
+  const { release } = await reserveFolder(path, { waitMs, signal });
   try {
     return await save();
   } finally {

@@ -10,6 +10,7 @@ import { describeEarlyStop } from '../../../models/core/save/early-stop.ts';
 import type { AnyModel } from '../../../models/registry.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
 import { getTensorReader } from '#node/models/store/on-disk-rows';
+import { withSaveQueue } from '#node/base/files/save-queue';
 import { withReservedFolder } from '#node/models/store/model-folder';
 import type {
   Tensor,
@@ -348,7 +349,9 @@ export async function saveFitted(
         idleHost: host,
       }),
     );
-  await withReservedFolder(directory, save).catch((thrown: unknown) => {
+  await withSaveQueue(directory, { signal }, async (awaitTurn) =>
+    withReservedFolder(directory, await awaitTurn(), save),
+  ).catch((thrown: unknown) => {
     throw applyWording(thrown, libraryWording);
   });
 }

@@ -5,11 +5,14 @@ import { attempt } from '../../../base/attempt.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { requireLocalPath } from '../../../base/files/address.ts';
 import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
+import type { LockWait } from '../../../base/files/locked-folder.ts';
 import { replaceEntries } from '../../../base/files/staged-folder.ts';
 import { dropSystemFiles } from '../../../base/files/system-files.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import { pipelineCardName } from '../../../models/store/library-models.ts';
 import { isModelFile } from '../../../models/store/model-folder.ts';
+import type { BaseModel } from '../fitted/fitted-model.ts';
+import { addSignal } from '../options/abort-options.ts';
 import { partNames, pipelineLayout } from './pipeline-layout.ts';
 
 /** The paths below the part at `path` that no save has written. */
@@ -40,17 +43,28 @@ function checkFolder(directory: string, names: readonly string[]): void {
   throw new SystemError('ERR_CONFIG', `${rule}\nmove them to ${directory} itself, or elsewhere`);
 }
 
-/** Replaces the pipeline in `directory`. `saveParts` gets the folder for its parts. @throws ERR_CONFIG, ERR_LIMIT */
+/** Replaces the pipeline in `directory`. @throws ERR_CONFIG, ERR_LIMIT, ERR_ABORTED */
 export function savePipeline(
   directory: string,
-  card: string,
-  saveParts: (staging: string) => Promise<void>,
+  {
+    parts,
+    card,
+  }: { readonly parts: readonly (readonly [string, object])[]; readonly card: string },
+  wait: LockWait,
 ): Promise<void> {
   const what = `the pipeline ${directory}`;
   requireLocalPath(directory, what, 'save it in a folder, and upload that');
   const check = (names: readonly string[]) => checkFolder(directory, names);
-  return replaceEntries(directory, { what, layout: pipelineLayout, check }, async (staging) => {
-    await saveParts(staging);
-    await writeFileAtomic(join(staging, pipelineCardName), what, [card]);
-  });
+  return replaceEntries(
+    directory,
+    { what, layout: pipelineLayout, check, ...wait },
+    async (staging) => {
+      for (const [name, part] of parts)
+        await (part as Pick<BaseModel, 'save'>).save(
+          join(staging, name),
+          addSignal({}, wait.signal),
+        );
+      await writeFileAtomic(join(staging, pipelineCardName), what, [card]);
+    },
+  );
 }

@@ -9,6 +9,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { locateEntry } from '../../../base/files/staged-folder.ts';
+import { withSaveQueue } from '#node/base/files/save-queue';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { pipelineCardName } from '../../../models/store/library-models.ts';
@@ -302,10 +303,9 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     const { parts, card } = listPipelineParts(this);
     throwIfAborted(options.signal);
     const path = toPath(directory, 'save takes the path or URL of a folder');
-    const { savePipeline } = await import('#node-lazy/apps/api/pipelines/pipeline-folder');
-    await savePipeline(path, card, async (staging) => {
-      for (const [name, part] of parts)
-        await (part as PipelineModel).save(join(staging, name), options);
+    await withSaveQueue(path, { signal: options.signal }, async (awaitTurn) => {
+      const { savePipeline } = await import('#node-lazy/apps/api/pipelines/pipeline-folder');
+      await savePipeline(path, { parts, card }, await awaitTurn());
     });
   }
 }

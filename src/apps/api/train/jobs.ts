@@ -13,6 +13,7 @@ import type { Watcher } from '../../../jobs/launcher/watcher.ts';
 import { guardJob, guardMonitoredJob } from '../../../jobs/guard/output-guard.ts';
 import { jobOptions } from '../../../jobs/options/train-options.ts';
 import { trainJob } from '../../../jobs/train/train.ts';
+import { withSaveQueue } from '../../../base/files/save-queue.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { configError, exitCodeOf, toFault } from '../../../base/errors.ts';
 import { importsUserCode } from '../../../base/program-path.ts';
@@ -110,7 +111,7 @@ async function launchTraining(request: TrainCallOptions, run: Run): Promise<Trai
  */
 export async function train(options: TrainCallOptions): Promise<TrainResult> {
   const request = resolveTrainOptions(options);
-  const runTraining = async (exits: ExitStack) => {
+  const runTraining = async (exits: ExitStack, awaitTurn?: () => Promise<unknown>) => {
     const { signal, call } = guardCallbacks(exits, request.signal, wording);
     const onEvent = (event: JobEvent) => {
       emitProcessWarning(event);
@@ -120,6 +121,7 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
       job: await expandJobWildcards(await createLibraryJob(request)),
       hooks: { signal, onEvent },
     };
+    await awaitTurn?.();
     await guardMonitoredJob(run.job, {
       inputs: [{ path: request.secret }],
       outputs: [{ option: 'log', path: request.log, folder: 'log' }],
@@ -128,7 +130,14 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
     if (result.stoppedEarly === undefined) warnIfUnconverged(request.model, result);
     return result;
   };
-  return withCallerStack(() => withExitStack(runTraining));
+  const { out, signal } = request;
+  return withCallerStack(() =>
+    typeof out === 'string'
+      ? withSaveQueue(out, { signal, isTraining: true }, (awaitTurn) =>
+          withExitStack((exits) => runTraining(exits, awaitTurn)),
+        )
+      : withExitStack(runTraining),
+  );
 }
 
 /**
@@ -150,13 +159,19 @@ export async function convert(
   to: string | URL,
   ...extra: unknown[]
 ): Promise<void> {
-  const options = addSignal({ threads: 1 }, readAbortOptions('convert', extra).signal);
+  const options = addSignal<AbortOptions & { threads: number }>(
+    { threads: 1 },
+    readAbortOptions('convert', extra).signal,
+  );
   const rule = 'convert takes two paths or URLs';
   const job = { command: 'convert', from: toPath(from, rule), to: toPath(to, rule) } as const;
-  await guardJob(job);
-  const { convertJob } = await import('../../../jobs/apply/convert.ts');
-  await runOnSharedHost('predict', options, ({ host, signal }) => {
-    const hooks = { signal, onEvent: emitProcessWarning, makeHost: () => host };
-    return convertJob(job, hooks, true);
+  await withSaveQueue(job.to, options, async (awaitTurn) => {
+    await awaitTurn();
+    await guardJob(job);
+    const { convertJob } = await import('../../../jobs/apply/convert.ts');
+    await runOnSharedHost('predict', options, ({ host, signal }) => {
+      const hooks = { signal, onEvent: emitProcessWarning, makeHost: () => host };
+      return convertJob(job, hooks, true);
+    });
   });
 }

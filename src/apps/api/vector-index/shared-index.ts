@@ -2,6 +2,7 @@
 // short steps, between which searches get it.
 import { throwIfAborted } from '../../../base/abort.ts';
 import { fromFault, SystemError } from '../../../base/errors.ts';
+import { withSaveQueue } from '../../../base/files/save-queue.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, forEachRange, type Steps } from '../../../base/steps.ts';
@@ -164,6 +165,12 @@ export class SharedIndex {
       if (upkeep) await this.#changeInSteps(upkeep.connect('all'), signal);
       await runOnSharedHost('predict', addSignal({ threads: 1 }, signal), write);
     };
-    return this.#takeCallTurn(() => withReservedFolder(directory, save), signal);
+    // Both queues are joined at the call, so they have the same order.
+    return withSaveQueue(directory, { signal }, (awaitTurn) =>
+      this.#takeCallTurn(
+        async () => withReservedFolder(directory, await awaitTurn(), save),
+        signal,
+      ),
+    );
   }
 }

@@ -11,6 +11,7 @@ export const sumOuterProducts = undefined;
 
 export const { makeFolder, openAtomicFile, writeFileAtomic } =
   stubModule<typeof import('../../../base/files/atomic-file.ts')>();
+export const { withSaveQueue } = stubModule<typeof import('../../../base/files/save-queue.ts')>();
 export const { replaceFiles } = stubModule<typeof import('../../../base/files/staged-folder.ts')>();
 export const { writeUnfinishedFile } =
   stubModule<typeof import('../../../base/files/unfinished-path.ts')>();
