@@ -32,7 +32,7 @@ const generated = {
 } as const;
 
 export function writeCheckpointData(folder: string): void {
-  for (const name of ['classes.csv', 'numbers.csv', 'wide.csv']) {
+  for (const name of ['classes.csv', 'numbers.csv', 'wide.csv', 'ratings.csv', 'texts.tsv']) {
     copyFileSync(join(packageFolder, 'test/testdata/states', name), join(folder, name));
   }
   for (const [name, [length, createRow]] of Object.entries(generated)) {

@@ -62,6 +62,7 @@ test.before(() => {
   writeCheckpointData(work);
   cpSync(join(releases, 'd6218617/checkpoints/optimizer.mjs'), join(work, 'optimizer.mjs'));
   cpSync(join(releases, '7ae501fc3/checkpoints/data'), work, { recursive: true });
+  cpSync(join(releases, '2076bdf8/photos/photos'), join(work, 'photos'), { recursive: true });
   mkdirSync(join(work, 'node_modules'));
   linkPackage(join(work, 'node_modules/perpetuum'));
   process.chdir(work);
@@ -160,8 +161,10 @@ for (const release of readdirSync(releases)) {
           { done, events },
           await trainOnSite(parseTrainJob(line), { threads }, () => ({})),
         );
-      const error = Math.abs(done.objective / objective - 1);
-      assert.ok(error <= tolerance, `objective ${done.objective}; the release had ${objective}`);
+      assert.ok(
+        Math.abs(done.objective - objective) <= tolerance * Math.abs(objective),
+        `objective ${done.objective}; the release had ${objective}`,
+      );
       if (stages === undefined) return;
       const fresh = await trainOnSite(parseTrainJob(line), { threads }, () => ({}));
       assert.is(done.modelHash, fresh.modelHash);
