@@ -109,7 +109,7 @@ async function parseAll(
     pieces.map(({ sum }) => sum),
   );
   const warnings = dedupeMessages([
-    ...listTidyNotes(probes),
+    ...listTidyNotes(probes, parsed.rowCounts.skipped),
     ...probes.flatMap((p) => (p.shape?.kind === 'ratings' ? p.shape.notes : [])),
   ]);
   if (minimum + labelOffset >= MIN_TIMESTAMP && shape?.kind === 'ratings') {

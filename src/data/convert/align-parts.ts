@@ -142,12 +142,8 @@ async function alignPart(
     });
     return { ...inspection, probe: arranged! };
   }
-  if (shape?.kind === 'csv') {
-    // With a constant cell, a copy of the header would pass for a row.
-    const header = { names: shape.headings, delimiter: String.fromCharCode(shape.delimiter) };
-    const tidying = probe.tidying && { ...probe.tidying, ...(shape.hasHeader && { header }) };
-    return { ...inspection, probe: { ...probe, tidying, shape: arrangeShape(shape, sources) } };
-  }
+  if (shape?.kind === 'csv')
+    return { ...inspection, probe: { ...probe, shape: arrangeShape(shape, sources) } };
   await convertFile(session, path, { wrapping: 'columns', part: { probe, sources } });
   // A converted table knows of its header already, and would warn that the option has no effect.
   return detectFormat(session, path, table ? request : { ...request, header: true });

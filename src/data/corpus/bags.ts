@@ -250,7 +250,7 @@ async function loadCounts({
   const named = name >= 0;
   const labels = await labelBlocks(session, parsed, { known: options.like?.classes, named });
   const known = await resolveVocabulary({ session, probes, options, vocabulary }, words, 0);
-  const warnings = [...listTidyNotes(probes), ...labels.warnings];
+  const warnings = [...listTidyNotes(probes, parsed.rowCounts.skipped), ...labels.warnings];
   return { base: 0, ...labels, ...countCorpusDefaults, ...known, warnings };
 }
 

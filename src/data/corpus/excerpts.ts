@@ -2,7 +2,7 @@
 import type { Session } from '../load/session.ts';
 import { splitCells } from '../probe/cells.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
-import { isHeaderLine } from '../tidy/clear-lines.ts';
+import { matchHeaderLine } from '../tidy/header-copies.ts';
 import { isCommentLine } from '../tidy/comments.ts';
 import { findDocumentColumns } from './columns.ts';
 import { rereadLines } from './reread.ts';
@@ -41,7 +41,7 @@ function createDocumentReader(probe: Probe, options: CorpusOptions) {
     isDocument: (line: string) =>
       !isBlank(line) &&
       !isCommentLine(line, tidying) &&
-      !(tidying?.header && isHeaderLine(line, tidying.header)),
+      matchHeaderLine(line, tidying) === undefined,
     extractText: (line: string) => splitCells(line, delimiter)[text] ?? '',
   };
 }

@@ -11,6 +11,7 @@ export const parseErrorCode = {
   LONG_ROW: 101,
   STOPPED: 102,
   OTHER: 103,
+  REORDERED_HEADER: 104,
 } as const;
 
 /** A parse error as data, without its message. `line` is relative to the first line of the task's text. */
@@ -55,6 +56,8 @@ function describeBadNumber(found: string): string {
 }
 
 export const tooManyClassesRule = msg`at most ${limits.classesMax} classes are supported; for regression, train lasso, or boosting with --task regression`;
+
+export const reorderedHeaderRule = msg`a repeated header must have the columns in the same order: pass the parts as separate files, which are matched by name, or read the line as a row with --no-tidy`;
 
 function describeBadLabel(found: string): string {
   if (!found.includes(',')) return 'a label must be a number, followed by a space';
@@ -155,6 +158,7 @@ const describers: Readonly<Record<number, Describer>> = {
     'sort the lines by document, or read them into memory, where any order works',
   [parseErrorCode.AMBIGUOUS_NUMBER]: () =>
     'the comma could be a decimal or a thousands separator; write 1250 or 1.250',
+  [parseErrorCode.REORDERED_HEADER]: () => reorderedHeaderRule,
   [parseErrorCode.OTHER]: () => 'the file changed while it was being read',
   [parseErrorCode.LONG_LINE]: () => `a line can have at most ${limits.lineBytesMax} bytes`,
   [parseErrorCode.LONG_ROW]: () =>

@@ -75,7 +75,11 @@ function parseText(thread: LoaderThread, task: ParseTask, done: ParseProgress): 
       checkTextAnomalies(thread, task, begin, end);
       if (isCancelled(source.control))
         done.violation = createViolation(done, parseErrorCode.STOPPED);
-      else if (begin < end) parseAll(segmentLines({ thread, task, begin, end, done }));
+      else if (cleared?.reordered) {
+        const { line, text } = cleared.reordered;
+        const violation = createViolation(done, parseErrorCode.REORDERED_HEADER, text);
+        done.violation = { ...violation, line: done.lines + line };
+      } else if (begin < end) parseAll(segmentLines({ thread, task, begin, end, done }));
       if (!tooLong) continue;
       done.violation ??= createViolation(
         done,

@@ -123,10 +123,9 @@ export function probeCsv(head: FileHead, task: ProbeTask, mayConvert = true) {
   const isCorpus = task.purpose === 'corpus';
   const cleared = {
     comments: dialect.tidying?.comments,
+    header: dialect.tidying?.header,
     totalsAt: summary?.totalsAt,
     ...(summary?.summaryCells?.length && { summaryCells: summary.summaryCells }),
-    // Documents are not profiled, which is how other tables show the copies of their header.
-    ...(isCorpus && names.length > 1 && { header: { names, delimiter } }),
   };
   const shape: CsvShape = {
     kind: 'csv',

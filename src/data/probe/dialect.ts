@@ -7,7 +7,7 @@
 //   ;€;pieces                   units
 //   tea;3,20;17                 rows
 import { SystemError } from '../../base/errors.ts';
-import { splitCells } from './cells.ts';
+import { isText, splitCells, type CellRows } from './cells.ts';
 import { findDelimiter, findCommonWidth, type TableHints } from './delimiter.ts';
 import type { HeadLine } from './head.ts';
 import { findHeader, isHeaderWithoutIndex } from './header.ts';
@@ -51,12 +51,12 @@ function findBegin(rows: readonly SplitLine[], width: number, hints: TableHints)
   return { titles: begin - 1, table, beside: ['', ...above.cells] };
 }
 
-/** The cells of the lines, without repeats of the first line. Concatenated files repeat the header and the BOM. */
-function dropRepeatedHeaders(table: readonly SplitLine[]): readonly (readonly string[])[] {
-  const first = table[0]?.line.text;
-  const isRepeat = ({ line }: SplitLine, i: number) =>
-    i > 1 && line.text.replace(/^\ufeff/, '') === first;
-  return table.filter((row, i) => !isRepeat(row, i)).map(({ cells }) => cells);
+/** The cells of the lines, without those that may repeat a header in the first line. If most do, they are rows. */
+function omitRepeatsOfFirst(table: readonly SplitLine[]): CellRows {
+  const rows = table.map(({ cells }) => cells);
+  const later = selectHeadRules({})?.omitHeaders(rows.slice(2), rows[0] ?? []);
+  if (later === undefined || 2 * later.length < rows.length - 3) return rows;
+  return [...rows.slice(0, 2), ...later];
 }
 
 function checkDelimiter(delimiter: string | undefined): void {
@@ -79,7 +79,7 @@ export function readDialect(all: readonly HeadLine[], hints: TableHints): Dialec
   const { cells: width } = findCommonWidth(cellRows.length > 2 ? cellRows.slice(1) : cellRows);
   const { titles, table, beside } = findBegin(rows, width, hints);
   const commented = hints.header === undefined ? comments?.names : undefined;
-  const sample = dropRepeatedHeaders(table);
+  const sample = omitRepeatsOfFirst(table);
   const mayJoin = hints.header !== false && (beside ?? commented) === undefined;
   const joined = mayJoin ? tidy?.joinHeaderLines(sample) : undefined;
   const known = beside ? { names: beside, skip: 0 } : joined;
@@ -94,14 +94,18 @@ export function readDialect(all: readonly HeadLine[], hints: TableHints): Dialec
   );
   // Empty cells after the last name come from a trailing delimiter.
   const columns = Math.max(width, names.length);
+  const headings = hints.headings ?? names;
+  const cells = body.map((row) => row.cells);
+  const data = tidy && headings.some(isText) ? tidy.omitHeaders(cells, headings) : cells;
+  const header = tidy?.createHeaderRule(headings, delimiter, data);
   return {
     delimiter,
     columns,
-    names: hints.headings ?? names,
+    names: headings,
     doubts,
-    tidying: tidy && { notes, comments: comments?.rule },
+    tidying: tidy && { notes, comments: comments?.rule, header },
     first: body[0]?.line,
     lines: table,
-    rows: body.map(({ cells }) => cells),
+    rows: data,
   };
 }

@@ -158,8 +158,13 @@ function detectRatingLayout(
 
 /** The findings of the tidy stage, for the lines as the file has them. */
 function restoreColons({ dialect: { tidying }, colons }: RatingLines) {
-  if (!colons || tidying?.comments === undefined) return tidying;
-  return { ...tidying, comments: { ...tidying.comments, delimiter: '::' } };
+  if (!colons || tidying === undefined) return tidying;
+  const { comments, header } = tidying;
+  return {
+    ...tidying,
+    comments: comments && { ...comments, delimiter: '::' },
+    header: header && { ...header, delimiter: '::' },
+  };
 }
 
 /** `typedRows`: the number of rows, if the lines are the sample of a typed table. */

@@ -9,6 +9,13 @@ export type CommentRule = {
   readonly numeric: readonly number[];
 };
 
+/** What tells a copy of the header from a row. `names`: in lower case, a line for each. A copy has one of the `needles`. */
+export type HeaderRule = {
+  readonly names: string;
+  readonly delimiter: string;
+  readonly needles: readonly string[];
+};
+
 export type Tidying = {
   readonly notes: readonly Message[];
   readonly comments?: CommentRule | undefined;
@@ -16,8 +23,7 @@ export type Tidying = {
   readonly totalsAt?: readonly number[] | undefined;
   /** If every line is a row: the texts in the totals and notes that training would drop. */
   readonly summaryCells?: readonly string[] | undefined;
-  /** Set if copies of the header must be cleared from the text, because the file's columns are rearranged, or are documents. */
-  readonly header?: { readonly names: readonly string[]; readonly delimiter: string };
+  readonly header?: HeaderRule | undefined;
 };
 
 /** Every note of the stage names the option that turns it off. */

@@ -11,6 +11,7 @@ import { classifyCell, isAmount, isFilled } from '../probe/cells.ts';
 import { CONTEXT_LINES, type HeadLine } from '../probe/head.ts';
 import type { Dialect } from '../probe/table-lines.ts';
 import { findIndices } from '../../base/lists.ts';
+import { omitHeaders } from './header-copies.ts';
 
 /** Matches "Source: our shops" and "* estimated", but not "Source cable" or "*12x". */
 const NOTE =
@@ -60,7 +61,7 @@ const findSecondTable = (rows: readonly Row[], names: readonly string[]) =>
     if (i <= MIN_ROWS || before === undefined || next === undefined || !isBlank(before))
       return false;
     if (isBlank(row) || isSpacing(rows, i)) return false;
-    const isRepeated = row.cells.every((cell, column) => cell === (names[column] ?? ''));
+    const isRepeated = omitHeaders([row.cells], names).length === 0;
     return (
       !isRepeated &&
       !isBlank(next) &&

@@ -5,14 +5,14 @@
 //   header-lines.ts      headers of several lines; units, types and rules below the header
 //   footer.ts            notes and a second table below the rows
 //   totals.ts            totals, subtotals and means that add up; margins.ts: those of a rating matrix
-//   repeated-headers.ts  copies of the header in concatenated files
+//   header-copies.ts     copies of the header in concatenated files
 //   pivot.ts             fills down the groups of a pivot table
 //   reshape.ts           transposed tables, and lines in quotes
 //   image-list.ts        titles and notes of a table that lists images
 //   merged-cells.ts      merged cells of a workbook
 //
 // A probe gets the rules from `selectTidyRules` and head-rules.ts, and records their findings as `Probe.tidying`. The
-// steps after the probe (clear-lines.ts, repeated-headers.ts) run only for a file that has this record.
+// step after the probe (clear-lines.ts) runs only for a file that has this record.
 import { trimImageList } from './image-list.ts';
 import { createMarginFilter } from './margins.ts';
 import { detectPivotLayout } from './pivot.ts';

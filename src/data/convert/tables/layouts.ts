@@ -19,6 +19,8 @@ import {
 } from '../saved-text.ts';
 import type { Cell } from './cells.ts';
 import { isCommentLine } from '../../tidy/comments.ts';
+import { repeatedHeadersNote } from '../../tidy/findings.ts';
+import { isHeaderCopy } from '../../tidy/header-copies.ts';
 
 /** X.csv and y.csv: the labels become the last column. */
 async function createLabelJoin(
@@ -30,8 +32,8 @@ async function createLabelJoin(
   const delimiter = String.fromCharCode(labelShape.delimiter);
   const texts: string[] = [];
   await forEachLine({ ...task, path: labels.path, place }, delimiter, (line, number) => {
-    if (number >= labels.dataLine && !isCommentLine(line, labels.tidying))
-      texts.push(splitCells(line, delimiter)[column] ?? '');
+    if (number < labels.dataLine || isCommentLine(line, labels.tidying)) return;
+    if (!isHeaderCopy(labels, line, number)) texts.push(splitCells(line, delimiter)[column] ?? '');
   });
   // Lines at the end may be blank.
   const count = texts.findLastIndex((text) => text !== '') + 1;
@@ -94,8 +96,7 @@ export async function convertLayout(task: OpenTask): Promise<ConversionResult> {
     : rebuildLayout(task);
   const { was, names, doubt = false, firstLine, take, end } = layer;
   const notes = layer.notes.map((text): LoadNote => ({ text: msg`${task.path}: ${text}`, doubt }));
-  for (const text of tidying?.notes ?? [])
-    notes.push({ text: msg`${task.path}: ${text}`, doubt: true });
+  const tidied = new Set(tidying?.notes);
   const about = { kind: 'cells', isMarked: task.savedText?.isMarked } as const;
   const [, savedText] = await withSavedText(task, about, (save) =>
     withOutput(task, async (output) => {
@@ -107,10 +108,14 @@ export async function convertLayout(task: OpenTask): Promise<ConversionResult> {
       if (names !== 'first' && names.length > 0) row(names);
       const takeLine = (line: string, number: number) => {
         if (number < firstLine || line.trim() === '' || isCommentLine(line, tidying)) return;
+        // A layout may take the header itself.
+        if (number > firstLine && isHeaderCopy({ path: task.path, tidying }, line, number))
+          return void tidied.add(repeatedHeadersNote);
         saver?.startLine(number);
         take(splitCells(line, delimiter), row, number);
       };
       const encoding = await forEachLine(task, delimiter, takeLine, saver?.addLines);
+      for (const text of tidied) notes.push({ text: msg`${task.path}: ${text}`, doubt: true });
       notes.push(...encoding, ...(end?.(row) ?? []).map((text) => ({ text, doubt: true })));
     }),
   );

@@ -6,7 +6,7 @@ import type { RatingsShape } from '../../probe/shapes.ts';
 import type { ConversionResult, OpenTask } from '../../tasks.ts';
 import { withOutput } from '../output.ts';
 import { forEachLine } from '../rewrite.ts';
-import { isHeaderLine } from '../../tidy/clear-lines.ts';
+import { isHeaderCopy } from '../../tidy/header-copies.ts';
 import { isCommentLine } from '../../tidy/comments.ts';
 import { repeatedHeadersNote } from '../../tidy/findings.ts';
 import { dedupeMessages, msg } from '../../../base/message.ts';
@@ -22,7 +22,7 @@ function formatLine(cells: readonly string[], delimiter: string): string {
 export async function rearrangeColumns(task: OpenTask): Promise<ConversionResult> {
   const { probe, sources } = task.part!;
   const shape = probe.shape as RatingsShape;
-  const { fields, names } = shape;
+  const { fields } = shape;
   const delimiter = String.fromCharCode(shape.delimiter);
   const { tidying } = probe;
   const tidied = new Set(tidying?.notes);
@@ -31,7 +31,7 @@ export async function rearrangeColumns(task: OpenTask): Promise<ConversionResult
     output.text(formatLine(header, delimiter));
     const writeRow = (line: string, number: number) => {
       if (number < probe.dataLine || line.trim() === '' || isCommentLine(line, tidying)) return;
-      if (tidying !== undefined && isHeaderLine(line, { names, delimiter }))
+      if (isHeaderCopy({ path: task.path, tidying }, line, number))
         return void tidied.add(repeatedHeadersNote);
       const cells = splitCells(line, delimiter);
       if (cells.length < fields || cells.slice(fields).some((cell) => cell !== '')) {
