@@ -1,4 +1,5 @@
 // Finds the files of a zip file in memory, without copying them.
+import type { Range } from './ranges.ts';
 
 const endRecord = { signature: 0x06054b50, bytes: 22 } as const;
 const entrySignature = 0x02014b50;
@@ -10,14 +11,25 @@ type ZipEntry = {
   view(): Uint8Array;
 };
 
+/** The end record is sought in so many last bytes. A comment may follow it, or the page that a web server has appended. */
+export const ZIP_TAIL_BYTES = 2 ** 20;
+
+/** The end record of a zip file, with its comment. `bytes` end with the file. @throws RangeError if it has none */
+export function findEndRecord(bytes: Uint8Array): Range {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const earliest = Math.max(0, bytes.length - ZIP_TAIL_BYTES);
+  for (let first = bytes.length - endRecord.bytes; first >= earliest; first--) {
+    if (view.getUint32(first, true) !== endRecord.signature) continue;
+    const last = first + endRecord.bytes + view.getUint16(first + 20, true);
+    if (last <= bytes.length) return { first, last };
+  }
+  throw new RangeError('the file is truncated');
+}
+
 /** Entries by their names, from the directory at the end of the file. @throws RangeError if it is not a zip file */
 export function listZipEntries(bytes: Uint8Array): ReadonlyMap<string, ZipEntry> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  let last = bytes.length - endRecord.bytes;
-  // Only a comment of up to 65,535 bytes follows the record.
-  const earliest = Math.max(0, last - 0xffff);
-  while (last >= earliest && view.getUint32(last, true) !== endRecord.signature) last -= 1;
-  if (last < earliest) throw new RangeError('the file is truncated');
+  const last = findEndRecord(bytes).first;
   const entries = new Map<string, ZipEntry>();
   let at = view.getUint32(last + 16, true);
   while (at + 46 <= last && view.getUint32(at, true) === entrySignature) {

@@ -6,10 +6,10 @@ import { readAttribute, tokenizeXml } from '../../../src/data/convert/tables/xml
 
 const xml = Buffer.from(
   '\ufeff<?xml version="1.0"?><x:si r:id="a>&amp;"><t>é&#128512;<![CDATA[<R&amp;D>]]>' +
-    "<!-- <t>b</t> -->&amp;lt; &</t><c id='_x0041_' /></x:si>",
+    "<!-- <t>b</t> -->&amp;lt; &\r\n&#13;</t><c id='_x0041_' /></x:si>",
 );
 
-test('xml: CDATA, comments, entities and prefixes, in chunks of any size', async () => {
+test('xml: CDATA, comments, entities, line breaks and prefixes, in chunks of any size', async () => {
   for (const size of [1, 2, 7, xml.length]) {
     const chunks: Buffer[] = [];
     for (let at = 0; at < xml.length; at += size) chunks.push(xml.subarray(at, at + size));
@@ -18,7 +18,7 @@ test('xml: CDATA, comments, entities and prefixes, in chunks of any size', async
       found.push(...tags.map((tag) => [tag.name, readAttribute(tag, 'id'), tag.text]));
     assert.equal(found.slice(1), [
       ['si', 'a>&', ''],
-      ['t', undefined, 'é😀<R&amp;D>&lt; &'],
+      ['t', undefined, 'é😀<R&amp;D>&lt; &\n\r'],
       ['/t', undefined, ''],
       ['c/', 'A', ''],
       ['/si', undefined, ''],

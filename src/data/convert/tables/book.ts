@@ -10,8 +10,12 @@ export type Archive = {
   read(name: string): AsyncIterable<Uint8Array>;
 };
 
-/** `file`: its name in the archive. */
-export type Sheet = { readonly name: string; readonly hidden: boolean; readonly file: string };
+/** `file`: its name in the archive, unless that lacks it. */
+export type Sheet = {
+  readonly name: string;
+  readonly hidden: boolean;
+  readonly file: string | undefined;
+};
 
 /** Tags of a file; none if the archive lacks it. */
 async function* readTags(archive: Archive, name: string | undefined): AsyncGenerator<XmlTag> {
@@ -34,50 +38,58 @@ async function* readTags(archive: Archive, name: string | undefined): AsyncGener
 async function readSharedStrings(archive: Archive, name: string | undefined): Promise<string[]> {
   const texts: string[] = [];
   let text = '';
-  // Pronunciation guides are not part of the text.
-  let isPhonetic = false;
   for await (const tag of readTags(archive, name)) {
     if (tag.name === 'si') text = '';
-    else if (tag.name === 'rPh') isPhonetic = true;
-    else if (tag.name === '/rPh') isPhonetic = false;
-    else if (tag.name === 't' && !isPhonetic) text += tag.text;
-    else if (tag.name === '/si') texts.push(unescapeXml(text));
+    else if (tag.name === 't') text += unescapeXml(tag.text);
+    else if (tag.name === '/si') texts.push(text);
     else if (tag.name === 'si/') texts.push('');
   }
   return texts;
 }
 
 async function readStyles(archive: Archive, name: string | undefined): Promise<DisplayFormat[]> {
-  const formats = new Map<string, string>();
-  const styles: DisplayFormat[] = [];
-  let cells = false;
+  const patterns = new Map<number, string | undefined>();
+  const ids: number[] = [];
+  // Conditional formats and named styles have elements of the same names.
+  let list = '';
   for await (const tag of readTags(archive, name)) {
-    const kind = tag.name.replace(/\/$/, '');
-    const id = readAttribute(tag, 'numFmtId') ?? '0';
-    if (kind === 'numFmt') formats.set(id, readAttribute(tag, 'formatCode') ?? '');
-    else if (kind === 'cellXfs') cells = true;
-    else if (kind === '/cellXfs') cells = false;
-    else if (kind === 'xf' && cells) styles.push(classifyFormat(Number(id), formats.get(id)));
+    const id = Number(readAttribute(tag, 'numFmtId') ?? 0);
+    if (/^\/?(numFmts|cellXfs)$/.test(tag.name)) list = tag.name;
+    else if (list === 'cellXfs' && /^xf\/?$/.test(tag.name)) ids.push(id);
+    else if (list === 'numFmts' && /^numFmt\/?$/.test(tag.name))
+      patterns.set(id, readAttribute(tag, 'formatCode'));
   }
-  return styles;
+  return ids.map((id) => classifyFormat(id, patterns.get(id)));
 }
 
-/** Finds the parts of the workbook by their relationships. */
+/** The name of a part is a URL, without regard to case. A file URL also takes backslashes for slashes. */
+const resolvePart = (name: string, from = '') =>
+  new URL(name, new URL(from, 'file:///')).pathname.toLowerCase();
+
+/** Finds the workbook and its parts by their relationships, or else by their usual names. */
 async function findWorkbookParts(archive: Archive) {
-  const workbook = archive.names.find((name) => /(^|\/)workbook\d*\.xml$/i.test(name));
+  const files = new Map(archive.names.map((name) => [resolvePart(name), name]));
+  const readRelations = async (from: string) => {
+    const relations = [];
+    const list = files.get(resolvePart(`_rels/${from.split(/[\\/]/).at(-1)}.rels`, from));
+    for await (const tag of readTags(archive, list)) {
+      const [id, type, target] = ['Id', 'Type', 'Target'].map((key) => readAttribute(tag, key));
+      if (target === undefined) continue;
+      // Strict workbooks have other URLs for types, with the same last word.
+      const file = files.get(resolvePart(target, from));
+      relations.push({ id, type: type?.split('/').at(-1), file });
+    }
+    return relations;
+  };
+  const workbook =
+    (await readRelations('')).find(({ type }) => type === 'officeDocument')?.file ??
+    archive.names.find((name) => /workbook\d*\.xml$/i.test(name));
   if (workbook === undefined) throw new RangeError('it has no workbook');
-  const [, folder = '', file = ''] = /^(.*\/)?([^/]+)$/.exec(workbook) ?? [];
-  const find = (name: string) =>
-    archive.names.find((entry) => entry.toLowerCase() === name.toLowerCase());
-  const targets = new Map<string, string | undefined>();
-  const byType = new Map<string, string | undefined>();
-  for await (const tag of readTags(archive, find(`${folder}_rels/${file}.rels`))) {
-    const target = readAttribute(tag, 'Target') ?? '';
-    const name = find(target.startsWith('/') ? target.slice(1) : folder + target);
-    targets.set(readAttribute(tag, 'Id') ?? '', name);
-    byType.set((readAttribute(tag, 'Type') ?? '').replace(/^.*\//, ''), name);
-  }
-  return { workbook, targets, byType };
+  const relations = await readRelations(workbook);
+  const findPart = (wanted: string) =>
+    relations.find(({ type }) => type === wanted)?.file ??
+    files.get(resolvePart(`${wanted}.xml`, workbook));
+  return { workbook, relations: new Map(relations.map((one) => [one.id, one])), findPart };
 }
 
 /** Opens a workbook; `path`: its name in messages. */
@@ -85,23 +97,23 @@ export async function openBook(
   archive: Archive,
   path: string,
 ): Promise<{ readonly book: Book; readonly sheets: readonly Sheet[] }> {
-  const { workbook, targets, byType } = await findWorkbookParts(archive);
+  const { workbook, relations, findPart } = await findWorkbookParts(archive);
   const sheets: Sheet[] = [];
   let date1904 = false;
   for await (const tag of readTags(archive, workbook)) {
     if (/^workbookPr\/?$/.test(tag.name)) {
       // Excel writes a second element of this name, without the attribute.
-      date1904 ||= /^(1|true)$/.test(readAttribute(tag, 'date1904') ?? '');
+      date1904 ||= /1|true|on/i.test(readAttribute(tag, 'date1904') ?? '');
     }
     if (!/^sheet\/?$/.test(tag.name)) continue;
-    const file = targets.get(readAttribute(tag, 'id') ?? '');
+    const { type = '', file } = relations.get(readAttribute(tag, 'id')) ?? {};
     const hidden = /hidden/i.test(readAttribute(tag, 'state') ?? '');
-    // Skip chart sheets, which have no cells.
-    if (file === undefined || /chartsheets/i.test(file)) continue;
+    // Charts and dialogs have no cells, and a module of macros is a hidden sheet without a file.
+    if (/^(chart|dialog)sheet$/.test(type) || (hidden && file === undefined)) continue;
     sheets.push({ name: readAttribute(tag, 'name') ?? '', hidden, file });
   }
-  const texts = await readSharedStrings(archive, byType.get('sharedStrings'));
-  const styles = await readStyles(archive, byType.get('styles'));
+  const texts = await readSharedStrings(archive, findPart('sharedStrings'));
+  const styles = await readStyles(archive, findPart('styles'));
   return { book: { path, date1904, texts, styles }, sheets };
 }
 
@@ -109,7 +121,7 @@ export async function openBook(
 const HEAD_ROWS = 50;
 
 /** Searches a sheet for the columns that have values, and for merged cells. */
-async function scanSheet(archive: Archive, { file }: Sheet, book: Book) {
+async function scanSheet(archive: Archive, file: string, book: Book) {
   let [first, last] = [Infinity, -1];
   const merges: MergedRange[] = [];
   const head: SheetRow[] = [];
@@ -153,12 +165,13 @@ async function* readTableRows(
 /** Returns the rows of a sheet with their 1-based numbers; undefined if the sheet is empty. */
 export async function openSheet(
   archive: Archive,
-  sheet: Sheet,
+  { name, file }: Sheet,
   book: Book & { readonly ignoresMerges?: boolean },
 ) {
-  const scan = await scanSheet(archive, sheet, { ...book, mark: undefined });
+  if (file === undefined) throw new RangeError(`it lacks the sheet "${name}"`);
+  const scan = await scanSheet(archive, file, { ...book, mark: undefined });
   if (scan.columns[1] < 0) return undefined;
   const merges = book.ignoresMerges ? [] : scan.merges;
-  const rows = readTableRows(archive.read(sheet.file), book, { ...scan, merges });
+  const rows = readTableRows(archive.read(file), book, { ...scan, merges });
   return Object.assign(rows, { hasMerges: merges.length > 0 });
 }

@@ -13,7 +13,9 @@ export type XmlTag = {
 /** Decodes the `_x000D_` form that spreadsheets use. */
 export const unescapeXml = (text: string): string =>
   text.includes('_x')
-    ? text.replace(/_x([\dA-F]{4})_/gi, (_, hex: string) => String.fromCharCode(parseInt(hex, 16)))
+    ? text.replace(/_x([\dA-Fa-f]{4})_/g, (_, hex: string) =>
+        String.fromCharCode(parseInt(hex, 16)),
+      )
     : text;
 
 const dropPrefix = (name: string) => name.slice(name.indexOf(':') + 1);
@@ -21,8 +23,25 @@ const dropPrefix = (name: string) => name.slice(name.indexOf(':') + 1);
 /** The value of an attribute, in any namespace. */
 export function readAttribute({ attributes }: XmlTag, name: string): string | undefined {
   for (const key in attributes)
-    if (key.endsWith(name) && dropPrefix(key) === name) return unescapeXml(attributes[key]!);
+    if (key.endsWith(name) && dropPrefix(key) === name && !key.startsWith('xmlns:'))
+      return unescapeXml(attributes[key]!);
   return undefined;
+}
+
+/** Elements that are left out with their content: pronunciation guides, and extensions that have a fallback. */
+const IGNORED = new Set(['rPh', 'Choice']);
+
+/** Decodes UTF-8, or UTF-16 with a byte order mark. As XML requires, each line break becomes a line feed. */
+async function* decodeXml(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  let held = '';
+  for await (const chunk of chunks) {
+    const encoding = chunk[0] === 0xff ? 'utf-16le' : chunk[0] === 0xfe ? 'utf-16be' : 'utf-8';
+    decoder ??= new TextDecoder(encoding, { fatal: true });
+    const text = held + decoder.decode(chunk, { stream: true });
+    held = text.endsWith('\r') ? '\r' : '';
+    yield text.slice(0, text.length - held.length).replace(/\r\n?/g, '\n');
+  }
 }
 
 /** Tokenizes a stream of XML bytes, and yields its tags in batches. */
@@ -31,22 +50,29 @@ export async function* tokenizeXml(
 ): AsyncGenerator<readonly XmlTag[]> {
   const tags: XmlTag[] = [{ name: '', attributes: {}, text: '' }];
   const add = (name: string, attributes = {}) => void tags.push({ name, attributes, text: '' });
+  let ignoredDepth = 0;
   const parser = new Parser(
     {
-      onopentag: (name, attributes) => add(dropPrefix(name), attributes),
+      onopentag(prefixed, attributes) {
+        const name = dropPrefix(prefixed);
+        if (ignoredDepth > 0 || IGNORED.has(name)) ignoredDepth += 1;
+        else add(name, attributes);
+      },
       onclosetag(name, isEmpty) {
-        if (isEmpty) tags.at(-1)!.name += '/';
+        if (ignoredDepth > 0) ignoredDepth -= 1;
+        else if (isEmpty) tags.at(-1)!.name += '/';
         else add(`/${dropPrefix(name)}`);
       },
-      ontext: (text) => void (tags.at(-1)!.text += text),
+      ontext(text) {
+        if (ignoredDepth === 0) tags.at(-1)!.text += text;
+      },
     },
     { xmlMode: true },
   );
-  const decoder = new TextDecoder('utf-8', { fatal: true });
   let unfinished = 0;
-  for await (const chunk of chunks) {
-    parser.write(decoder.decode(chunk, { stream: true }));
-    unfinished = tags.length > 1 ? 0 : unfinished + chunk.length;
+  for await (const text of decodeXml(chunks)) {
+    parser.write(text);
+    unfinished = tags.length > 1 ? 0 : unfinished + text.length;
     if (unfinished > limits.lineBytesMax)
       throw new RangeError(`a string can have at most ${limits.lineBytesMax} bytes`);
     // The text of the last tag may continue.
