@@ -86,10 +86,10 @@ test('customer and order numbers are IDs, but counts are not', async () => {
   }
 });
 
-test('dropping a mostly numeric column raises a warning', async () => {
-  const { names, told } = await read('size', (i) => (i % 8 ? 40 + i / 8 : `see ${40 + i}`));
+test('dropping a column of numbers and codes raises a warning', async () => {
+  const { names, told } = await read('size', (i) => (i % 8 ? 40 + i / 8 : `A${40 + i}`));
   assert.equal(names, []);
-  assert.match(told, /"size": 78 of 90 cells are numbers.* "see 40".*--numeric size/);
+  assert.match(told, /"size": 78 of 90 cells are numbers.* "A40".*--numeric size/);
 });
 
 test('an identifier that many rows share is a category', async () => {

@@ -17,7 +17,7 @@ const LETTERS = 20;
 
 export type MissingMarkers = { readonly texts: readonly string[]; readonly cells: number };
 
-export const countBits = (bits: bigint) => bits.toString(2).replaceAll('0', '').length;
+const countBits = (bits: bigint) => bits.toString(2).replaceAll('0', '').length;
 
 export function describeMarkers(column: ColumnStats, { texts, cells }: MissingMarkers): string[] {
   if (cells === 0) return [];

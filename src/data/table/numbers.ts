@@ -7,12 +7,13 @@ import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import {
   BOTH_TIMES,
   estimateDistinctNumbers,
+  listExamples,
   plainRange,
   countMatchingCells,
   type ColumnStats,
 } from './column-stats.ts';
-import { countBits, describeMarkers, findMissingMarkers } from './missing-markers.ts';
-import { formatColumnName, formatColumnArgument } from './names.ts';
+import { describeMarkers, findMissingMarkers } from './missing-markers.ts';
+import { formatColumnName, formatColumnArgument, isIdName } from './names.ts';
 import type { CellFormat } from '../../engine/dataset/schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import type { CsvShape } from '../probe/shapes.ts';
@@ -20,7 +21,7 @@ import { incrementCount, sumBy } from '../../base/lists.ts';
 import { markCell, msg, type Message } from '../../base/message.ts';
 import type { TableLocale, TypeInference, ColumnType } from './column-type.ts';
 
-/** Maximum share of non-numeric cells in a numeric column: typos, markers for missing values. */
+/** Any column may have this share of cells that do not fit: typos, markers for missing values. */
 const MAX_INVALID_SHARE = 0.05;
 
 /**
@@ -128,6 +129,9 @@ function areShortCodes({ texts, many }: ColumnStats): boolean {
   );
 }
 
+/** Units that are evidently such, like kg or m2. Other digits, and letters that look like digits, are typos: 4o8, 12OO. */
+const CLEAR_UNIT = /^(?![oil.,]+$)(?:[^\s\d]{2,}|[^\s\d]*(?:m|ft|in|s)\^?[23])$/i;
+
 /** The unit of a column's numbers; undefined if there are several, or if bare numbers may mean something else. */
 function inferUnit(column: ColumnStats, all: number): string | undefined {
   const { unit, unitFirst, unitEithers, otherUnits } = column;
@@ -136,7 +140,7 @@ function inferUnit(column: ColumnStats, all: number): string | undefined {
   if (unitFirst && !isPrice) return undefined;
   // Bare numbers share the suffix only if it is clearly a unit, as in 12 m². A single letter (12a, a house number)
   // or several words ("3 or more", a category) count as a unit only if at least half of the cells have them.
-  const isClear = /^\S{2,}$/.test(unit) && otherUnits === 0;
+  const isClear = CLEAR_UNIT.test(unit) && otherUnits === 0;
   return isClear || 2 * unitEithers >= all ? unit : undefined;
 }
 
@@ -155,7 +159,7 @@ function inferDecimalByGrouping(column: ColumnStats): ',' | '.' | undefined {
   return sign === ',' ? '.' : ',';
 }
 
-/** The decimal separator of a column: from its own cells or, if they allow both, from the other columns. */
+/** The decimal separator of `all` numbers of a column: from themselves or, if they allow both, from the other columns. */
 function inferDecimal(column: ColumnStats, all: number, locale: TableLocale): ',' | '.' {
   const { numbers, fractions, unitPoints, unitCommas } = column;
   const points = countWithPoint(column) + unitPoints;
@@ -167,6 +171,12 @@ function inferDecimal(column: ColumnStats, all: number, locale: TableLocale): ',
 }
 
 type NumberFormat = { readonly form: CellFormat; readonly cells: number };
+
+const createFormParser = (form: CellFormat) =>
+  createCellParser(
+    { kind: 'number', name: '', at: 0, to: 0, form },
+    { decimal: '.', dayFirst: true },
+  );
 
 /** A suffix, such as H in 11.0 H, counts as a flag only if at least this share of the cells are bare numbers. */
 const BARE = 0.1;
@@ -211,7 +221,7 @@ function inferAmountFormat(
     ...(negative !== undefined && { negative }),
     ...(hasHours && { times: 'hours' }),
   };
-  const read = createCellParser({ kind: 'number', name: '', at: 0, to: 0, form }, locale);
+  const read = createFormParser(form);
   return { form, cells: numbers + countMatchingCells(texts, (text) => !Number.isNaN(read(text))) };
 }
 
@@ -227,7 +237,7 @@ function inferNumberFormat(column: ColumnStats, all: number, locale: TableLocale
     const form = timeBits === BOTH_TIMES ? ('minutes' as const) : ('hours' as const);
     return { form: { decimal: '.', times: form }, cells: numbers + times };
   }
-  const decimal = inferDecimal(column, all, locale);
+  const decimal = inferDecimal(column, cells, locale);
   return { form: { decimal, ...(unit !== undefined && { unit }) }, cells };
 }
 
@@ -275,27 +285,26 @@ function hasGroups(column: ColumnStats, cells: number): boolean {
   return cells - limits < MIN_MEASURED_SHARE * cells || (!many && distinct <= GROUPS);
 }
 
-/**
- * A numeric column may contain up to `WORDS` distinct words, if it has more than `DISTINCT` distinct numbers. Otherwise
- * a mix of numbers and words is treated as codes.
- */
+/** Numbers with up to so many distinct values may be codes, if other cells are among them. */
 const DISTINCT = 20;
-const WORDS = 20;
+/** A code such as V57 or PC 17599. */
+const CODE = /^(?!.*\p{Ll}{2})\p{Lu}\D*\d/u;
 
-/** True if most cells are varied numbers, and the rest are a few words without digits: SUPP, Contact agent. */
-function isMostlyNumeric(column: ColumnStats, cells: number, all: number): boolean {
+/** True if most cells are varied numbers. The others may be anything but codes: SUPP, see note 2, 0.43/0.45. */
+function isMostlyNumeric(column: ColumnStats, { form, cells }: NumberFormat, all: number): boolean {
   if (2 * cells <= all) return false;
-  const { texts, many, unread, otherUnits } = column;
+  const read = createFormParser(form);
+  const examples = listExamples(column);
+  const odd = examples.filter((text) => Number.isNaN(read(text)));
+  const estimateCells = (text: string) =>
+    column.many ? (all - cells) / odd.length : column.texts.get(text)!;
+  const areRare = (pattern: RegExp) =>
+    coversColumn(all - sumBy(odd, (text) => (pattern.test(text) ? estimateCells(text) : 0)), all);
+  const distinct = estimateDistinctNumbers(column) + examples.length - odd.length;
   const isMeasured = column.fractions > 0 || column.unitPoints !== column.unitCommas;
-  if (many) return countBits(column.unreadBits) <= WORDS && unread + otherUnits + cells >= all;
-  const distinct = estimateDistinctNumbers(column) + texts.size;
-  const words = [...texts].filter(([text]) => !/\p{N}/u.test(text));
-  const rest = words.reduce((sum, [, count]) => sum + count, cells);
-  return (
-    (isMeasured || distinct - words.length > DISTINCT) &&
-    words.length <= WORDS &&
-    coversColumn(rest, all)
-  );
+  if (areRare(/\p{N}/u)) return isMeasured || distinct > DISTINCT;
+  if (isIdName(column.heading) || !areRare(CODE)) return false;
+  return distinct > DISTINCT || (isMeasured && 2 * distinct > cells);
 }
 
 /**
@@ -310,19 +319,20 @@ export function inferNumberType(
 ): TypeInference | undefined {
   const markers = findMissingMarkers(column);
   const all = countPresent(column) - markers.cells;
-  const { form, cells } = inferNumberFormat(column, all, locale);
+  const format = inferNumberFormat(column, all, locale);
+  const { form, cells } = format;
   if (isForced && cells === 0) {
     const { path = '', line = 1, text = '' } = column.odd ?? {};
     const rule = msg`--numeric: ${formatColumnName(column)} has no numeric values`;
     throw positionedError(path, line, 1, rule, quoteExcerpt(text));
   }
-  const areNumbers = coversColumn(cells, all) || isMostlyNumeric(column, cells, all);
+  const areNumbers = coversColumn(cells, all) || isMostlyNumeric(column, format, all);
   const texts = [...column.texts.keys()];
   const areMixed = ['%', '‰'].every((sign) => texts.some((text) => text.includes(sign)));
   const isNone = cells === 0 || !areNumbers || areMixed || hasGroups(column, cells);
   if (!isForced && isNone) return undefined;
   const isOpen = form.times === undefined && options.decimal === undefined;
-  const ambiguous = isOpen ? findAmbiguousCell(column, all) : undefined;
+  const ambiguous = isOpen ? findAmbiguousCell(column, cells) : undefined;
   const missing = markers.texts.length > 0 && { missing: markers.texts };
   const sign = options.ignoresSigns ? undefined : inferSign(column);
   const limits = `${formatColumnName(column)}: censored values such as <0.1 are read as their limit (${column.limits} cells)`;
