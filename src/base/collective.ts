@@ -5,6 +5,7 @@
 //   host 1    work ── value ──▶ │ work ── fault ──▶ │            both throw host 1's fault
 //
 // The closing round, `done`, costs a wait for the network. It is left out if nothing can fail after the body's last round.
+import { pushAll } from './lists.ts';
 import { concatArrays } from './concat.ts';
 import { fromFault, toFault, type Fault } from './errors.ts';
 import { limits } from './limits.ts';
@@ -128,7 +129,7 @@ function createCommunicator(rounds: Rounds) {
     async broadcast<T>(root: { readonly value: T } | undefined, { isDeferred = false } = {}) {
       if (root === undefined) {
         if (unread.length === 0)
-          unread.push(...(decode(await broadcastBytes(rounds, new Uint8Array(0))) as Uint8Array[]));
+          pushAll(unread, decode(await broadcastBytes(rounds, new Uint8Array(0))) as Uint8Array[]);
         return decode(unread.shift()!) as T;
       }
       const bytes = encode(root.value);

@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { maxBy } from './lists.ts';
 import { getResourceLimits } from './resource-limits.ts';
 
 /**
@@ -12,7 +13,7 @@ import { getResourceLimits } from './resource-limits.ts';
 export function chooseCoreCount(speeds: readonly number[]): number {
   const sorted = [...speeds].sort((a, b) => b - a);
   const sums = sorted.map((speed, i) => speed * (i + 1));
-  return sums.lastIndexOf(Math.max(...sums)) + 1;
+  return sums.lastIndexOf(maxBy(sums)) + 1;
 }
 
 /** Number of performance cores of an Apple processor, from the output of `sysctl hw`. */

@@ -1,4 +1,5 @@
 // Numbers as people read them.
+import { maxBy } from './lists.ts';
 import stringWidth from 'fast-string-width';
 
 /** 6 significant digits, without trailing zeros. */
@@ -53,9 +54,7 @@ export function alignColumns(
   rows: readonly (readonly string[])[],
   left: ReadonlySet<number> = new Set([0]),
 ): readonly string[] {
-  const widths = (rows[0] ?? []).map((_, i) =>
-    Math.max(...rows.map((row) => textWidth(row[i] ?? ''))),
-  );
+  const widths = (rows[0] ?? []).map((_, i) => maxBy(rows, (row) => textWidth(row[i] ?? '')));
   const padded = (cell: string, i: number) => {
     const blanks = ' '.repeat(widths[i]! - textWidth(cell));
     return left.has(i) ? cell + blanks : blanks + cell;

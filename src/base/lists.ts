@@ -1,16 +1,43 @@
-// Helpers for short lists, such as task results: sums, extremes and grouping.
+// Functions of lists: sums, extremes and grouping.
 
 type Selector<T> = (item: T) => number;
 
 export const sumBy = <T>(items: readonly T[], select: Selector<T> = Number): number =>
   items.reduce((sum, item) => sum + select(item), 0);
 
-export const minBy = <T>(items: readonly T[], select: Selector<T>): number =>
-  items.reduce((min, item) => Math.min(min, select(item)), Infinity);
+/** Unlike `Math.min(...items)`, for any number of items: a call takes only some 100,000 arguments. */
+export function minBy<T>(items: Iterable<T>, select: Selector<T> = Number): number {
+  let min = Infinity;
+  for (const item of items) min = Math.min(min, select(item));
+  return min;
+}
 
 /** The largest number, and at least `floor`. */
-export const maxBy = <T>(items: readonly T[], select: Selector<T>, floor = -Infinity): number =>
-  items.reduce((max, item) => Math.max(max, select(item)), floor);
+export function maxBy<T>(
+  items: Iterable<T>,
+  select: Selector<T> = Number,
+  floor = -Infinity,
+): number {
+  let max = floor;
+  for (const item of items) max = Math.max(max, select(item));
+  return max;
+}
+
+/** The Euclidean norm. */
+export const computeNorm = (values: Iterable<number>): number =>
+  Math.sqrt(sumBy([...values], (value) => value * value));
+
+/** Like `list.push(...items)`, for any number of items. */
+export function pushAll<T>(list: T[], items: Iterable<NoInfer<T>>): void {
+  for (const item of items) list.push(item);
+}
+
+/** Like `lists.flat()`, which takes several times as long. */
+export function concatLists<T>(lists: Iterable<readonly T[]>): T[] {
+  const all: T[] = [];
+  for (const list of lists) pushAll(all, list);
+  return all;
+}
 
 /** The numbers from 0 to `count` − 1. A loop is many times as fast as `Array.from`. */
 export function upTo(count: number): number[] {
@@ -82,7 +109,7 @@ export async function mapConcurrently<T, R>(
 ): Promise<R[]> {
   const results: R[] = [];
   for (let at = 0; at < items.length; at += count)
-    results.push(...(await awaitAllSettled(items.slice(at, at + count).map((item) => map(item)))));
+    pushAll(results, await awaitAllSettled(items.slice(at, at + count).map((item) => map(item))));
   return results;
 }
 

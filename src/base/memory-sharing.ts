@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { attempt } from './attempt.ts';
-import { sumBy } from './lists.ts';
+import { minBy, sumBy } from './lists.ts';
 import { getResourceLimits } from './resource-limits.ts';
 import { estimateOverheadBytes } from './threads.ts';
 
@@ -47,5 +47,5 @@ export function divideMemory(hosts: readonly MemoryPlacement[]): readonly number
       ? (pool.bytes * own) / overhead
       : own + ((pool.bytes - overhead) * host.threads) / sumBy(threads);
   };
-  return hosts.map((host) => Math.min(...host.pools.map((pool) => computeShare(host, pool))));
+  return hosts.map((host) => minBy(host.pools, (pool) => computeShare(host, pool)));
 }

@@ -8,6 +8,7 @@
 //
 // A message may also quote the user's data, with `markCell`. The terminal and a thrown error show the cell. Whatever is
 // kept, such as a model, a log or a line of `--json`, gets the message from `omitCells`.
+import { pushAll } from './lists.ts';
 
 /** An option in a message, by its flag without the dashes: `max-iter`, `no-header`. */
 type OptionReference = { readonly option: string };
@@ -101,7 +102,10 @@ export function splitLines(message: Message): [Message, ...Message[]] {
   for (const part of listParts(message)) {
     const [first = '', ...others] = typeof part === 'string' ? part.split('\n') : [part];
     lines.at(-1)!.push(first);
-    lines.push(...others.map((text) => [text]));
+    pushAll(
+      lines,
+      others.map((text) => [text]),
+    );
   }
   return lines.map(fromParts) as [Message, ...Message[]];
 }

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { attempt } from './attempt.ts';
-import { minBy } from './lists.ts';
+import { minBy, pushAll } from './lists.ts';
 
 /** A cgroup whose processes may take `bytes` together. */
 type MemoryGroup = { readonly folder: string; readonly bytes: number };
@@ -63,14 +63,14 @@ export function readResourceLimits(read: ReadFile): ResourceLimits {
     const kinds = controllers.split(',');
     const has = (kind: string) => kinds.includes(kind);
     if (controllers === '') {
-      memoryGroups.push(...readMemoryV2(read, listCgroupFolders(cgroupRoot, group)));
+      pushAll(memoryGroups, readMemoryV2(read, listCgroupFolders(cgroupRoot, group)));
       for (const folder of listCgroupFolders(cgroupRoot, group)) {
         const [quota, period] = (read(`${folder}/cpu.max`) ?? '').split(' ');
         cores = Math.min(cores, parseLimit(quota) / parseLimit(period ?? '100000'));
       }
     }
     if (has('memory'))
-      memoryGroups.push(...readMemoryV1(read, listCgroupFolders(`${cgroupRoot}/memory`, group)));
+      pushAll(memoryGroups, readMemoryV1(read, listCgroupFolders(`${cgroupRoot}/memory`, group)));
     for (const folder of has('cpu') ? listCgroupFolders(`${cgroupRoot}/cpu`, group) : []) {
       const period = parseLimit(read(`${folder}/cpu.cfs_period_us`));
       if (period === Infinity) continue;

@@ -1,4 +1,5 @@
 // Packs the files of a model into a zip file.
+import { pushAll } from './lists.ts';
 import { strToU8, ZipPassThrough } from 'fflate';
 import { forEachRange, type Steps } from './steps.ts';
 
@@ -30,13 +31,13 @@ export function* createZip(
     const utf8Flag = name.length === path.length ? 0 : 1 << 11;
     // Version 2.0, flags, no compression, time, date, checksum, both sizes, lengths of the name and the extra field.
     const common = pack(20, utf8Flag, 0, 0, dosDate, ...checksum, ...size, ...size, name.length, 0);
-    const header = Uint8Array.of(...pack(0x4b50, 0x0403), ...common, ...name);
-    directory.push(
+    const header = Uint8Array.from([...pack(0x4b50, 0x0403), ...common, ...name]);
+    pushAll(directory, [
       ...pack(0x4b50, 0x0201, 20),
       ...common,
       ...pack(0, 0, 0, 0, 0, ...split(offset)),
       ...name,
-    );
+    ]);
     parts.push(header, bytes);
     offset += header.length + bytes.length;
   }

@@ -2,6 +2,7 @@
 //
 //   feature          change   odds ratio       coefficient          feature  importance  partial dependence
 //   last_login_days  10 more  × 1.8 (1.6 … 2)  0.059 ± 0.01          size        41% ± 3  ▁▁▁▄██  0.6 … 99.8
+import { maxBy, minBy } from '../../base/lists.ts';
 import { printable } from '../../base/printable.ts';
 import type {
   ColumnExplanation,
@@ -33,7 +34,7 @@ function computeExtent(columns: readonly ColumnExplanation[]): Extent {
   const scores = columns.flatMap(({ partialDependence }) =>
     partialDependence.map(({ score }) => score),
   );
-  return [Math.min(...scores), Math.max(...scores)];
+  return [minBy(scores), maxBy(scores)];
 }
 
 function formatCurve({ partialDependence }: ColumnExplanation, [min, max]: Extent): string {

@@ -4,6 +4,7 @@
 //   signed_up      date      2021-01-01 to 2024-10-30
 //   plan           category  pro, free, basic and 1 more
 //   monthly_spend  number    0 to 223, mean 49.8                          232
+import { maxBy } from '../../base/lists.ts';
 import { formatNumber, padText, quoteForShell, textWidth } from '../../base/format.ts';
 import type { InspectedColumn, Inspection } from '../../data/inspect.ts';
 import { formatCount, formatSignificant } from '../../models/metrics/format.ts';
@@ -63,13 +64,13 @@ const formatName = ({ name, index }: InspectedColumn) => (name === '' ? String(i
 
 function formatColumns(columns: readonly InspectedColumn[], width: number): string {
   const names = columns.map((column) => truncate(formatName(column), Math.floor(width / 4)));
-  const nameWidth = Math.max(6, ...names.map(textWidth));
-  const kindWidth = Math.max(7, ...columns.map((column) => textWidth(formatKind(column))));
+  const nameWidth = Math.max(6, maxBy(names.map(textWidth)));
+  const kindWidth = maxBy(columns, (column) => textWidth(formatKind(column)), 7);
   const missingWidth = columns.some(({ missing }) => missing > 0) ? 7 : 0;
   const available = width - nameWidth - kindWidth - 3 * gap.length;
   const valueWidthMax = available - (missingWidth === 0 ? 0 : missingWidth + gap.length);
   const values = columns.map((column) => formatValues(column, valueWidthMax));
-  const valueWidth = Math.min(valueWidthMax, Math.max(6, ...values.map(textWidth)));
+  const valueWidth = Math.min(valueWidthMax, Math.max(6, maxBy(values.map(textWidth))));
   const line = (cells: readonly [string, string, string], missing: string) => {
     const [name, kind, value] = cells;
     const start = `${gap}${padText(name, nameWidth)}${gap}${kind.padEnd(kindWidth)}${gap}`;

@@ -2,6 +2,7 @@
 //
 //   terminal   a line at the bottom, or the block of a training, rewritten in place (status-lines.ts)
 //   pipe       at most one plain line a second, and the last one
+import { pushAll } from '../../base/lists.ts';
 import { formatFault, type Fault } from '../../base/errors.ts';
 import { formatMessage, msg } from '../../base/message.ts';
 import {
@@ -69,7 +70,7 @@ export function formatFailure(
   const withStack = verbose || fault.code === 'ERR_INTERNAL';
   if (withStack && fault.stack !== undefined) {
     const frames = fault.stack.split('\n').filter((line) => /^\s+at /.test(line));
-    lines.push(...frames.map(printable));
+    pushAll(lines, frames.map(printable));
   }
   return `${lines.join('\n')}\n`;
 }

@@ -9,6 +9,7 @@
 //     literal                       a string: the JSON text of any value but null
 //     binary, uuid                  bytes
 //     list, struct                  an array, an object
+import { maxBy } from '../../base/lists.ts';
 import { isErrorType } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import { DAY_MS } from '../../base/format-day.ts';
@@ -129,9 +130,7 @@ export function unifyTypes(a: ExactType, b: ExactType): ExactType {
   if (formatType(a) === formatType(b)) return a;
   if (a.kind === 'integer' && b.kind === 'integer') {
     const isSigned = a.isSigned || b.isSigned;
-    const bits = Math.max(
-      ...[a, b].map((one) => (one.isSigned === isSigned ? one.bits : 2 * one.bits)),
-    );
+    const bits = maxBy([a, b], (one) => (one.isSigned === isSigned ? one.bits : 2 * one.bits));
     if (bits <= 64) return { kind: 'integer', bits, isSigned };
   }
   if (a.kind === 'float' && b.kind === 'float') return a.bits > b.bits ? a : b;

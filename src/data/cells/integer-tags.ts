@@ -1,5 +1,6 @@
 // Tells lists of tag IDs, such as an int[] of PostgreSQL, from vectors. Tags are integers that recur across lists of
 // varying length, but not within one. Readers keep such a list in one cell, `[3, 17]`, which table/tags.ts encodes.
+import { maxBy } from '../../base/lists.ts';
 
 /** Share of the lists that may repeat an item, and that must differ from the most common length. */
 const EXCEPTIONS = 0.1;
@@ -65,7 +66,7 @@ export class TagDetector {
       lists > 0 &&
       repeats <= EXCEPTIONS * lists &&
       2 * this.#distinct.size <= items &&
-      Math.max(...this.#lengths.values()) <= (1 - EXCEPTIONS) * lists
+      maxBy(this.#lengths.values()) <= (1 - EXCEPTIONS) * lists
     );
   }
 }

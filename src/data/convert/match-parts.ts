@@ -15,8 +15,11 @@ export type PartColumns = {
 export type ColumnSource = { readonly name: string; readonly from: number | string };
 
 /** Inserts columns before the last one, which is the default label. */
-const insertBeforeLast = <T>(columns: readonly T[], added: readonly T[]) =>
-  columns.toSpliced(-1, 0, ...added);
+const insertBeforeLast = <T>(columns: readonly T[], added: readonly T[]) => [
+  ...columns.slice(0, -1),
+  ...added,
+  ...columns.slice(-1),
+];
 
 /** The columns of a file in its own order, with its partition columns. `hasLabel`: keep the last column last. */
 export function listSources(

@@ -1,6 +1,7 @@
 // Expands paths to files: a folder stands for all files under it.
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { join, relative, sep } from 'node:path';
+import { pushAll } from '../../base/lists.ts';
 import { dropSystemPaths, isHiddenName } from '../../base/files/system-files.ts';
 import { createPinTest } from './pinned-folders.ts';
 
@@ -89,7 +90,7 @@ export async function expandPaths(
       );
       return { ...file, bytes };
     });
-    files.push(...(await Promise.all(batch)));
+    pushAll(files, await Promise.all(batch));
   }
   return files;
 }

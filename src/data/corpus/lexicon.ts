@@ -13,7 +13,7 @@ import { isBigram, isHtmlWord, MIN_WORD_LENGTH, WORD_PATTERN } from '../parse/wo
 import { rereadStart, type TextFile } from './reread.ts';
 import { detectLanguage, listStopWords, type Language } from './stop-words.ts';
 import type { TextOptions } from './options.ts';
-import { sumBy } from '../../base/lists.ts';
+import { pushAll, sumBy } from '../../base/lists.ts';
 import { WordEntry, WordTable } from '../../engine/memory/bindings/parse/words.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 import { viewStruct } from '../../engine/memory/struct.ts';
@@ -35,7 +35,7 @@ export function detectFileLanguage(
     const sampled = files.slice(0, sampleFiles);
     for (const file of sampled) {
       const start = await rereadStart(session, file, Math.floor(sampleBytes / sampled.length));
-      words.push(...(new TextDecoder().decode(start).toLowerCase().match(WORD_PATTERN) ?? []));
+      pushAll(words, new TextDecoder().decode(start).toLowerCase().match(WORD_PATTERN) ?? []);
     }
     return detectLanguage(words);
   });

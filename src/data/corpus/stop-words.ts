@@ -1,5 +1,7 @@
 // Stop words: function words that say nothing about the topic of a text. Compiled for this library by part of speech.
 // All are in lower case and keep their apostrophes.
+import { maxBy } from '../../base/lists.ts';
+
 const english = [
   // articles, pronouns, determiners
   'a an the this that these those i me my mine myself we us our ours ourselves you your yours',
@@ -112,6 +114,6 @@ export function detectLanguage(words: readonly string[]): Language {
   const counts = languages.map((language) => {
     return listStopWords(language).filter((word) => distinct.has(word)).length;
   });
-  const maxCount = Math.max(...counts);
+  const maxCount = maxBy(counts);
   return maxCount < MIN_DISTINCT_STOP_WORDS ? 'english' : languages[counts.indexOf(maxCount)]!;
 }

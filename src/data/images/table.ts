@@ -18,7 +18,7 @@ import { splitCells } from '../probe/cells.ts';
 import { findDelimiter } from '../probe/delimiter.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import { positionedError } from '../parse/codes.ts';
-import { sumBy, findIndices } from '../../base/lists.ts';
+import { findIndices, maxBy, sumBy } from '../../base/lists.ts';
 import { createLineNormalizer } from '../convert/normalize-lines.ts';
 import { selectTidyRules } from '#readers/data/tidy/stage';
 import { findColumnIndex } from '../../base/column-names.ts';
@@ -122,7 +122,7 @@ function findFileColumn(rows: readonly TableRow[], find: ImageFinder): number {
   const counts = (rows[0]?.cells ?? []).map(
     (_, column) => sample.filter(({ cells }) => find(cells[column] ?? '').length > 0).length,
   );
-  const maxCount = Math.max(...counts);
+  const maxCount = maxBy(counts);
   return maxCount * 2 > sample.length ? counts.indexOf(maxCount) : -1;
 }
 

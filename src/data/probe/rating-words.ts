@@ -3,7 +3,7 @@ import { booleanWords } from '../../base/booleans.ts';
 import { listCodeSpellings } from '../table/codes.ts';
 import { classifyCell, isFilled } from './cells.ts';
 import type { RatingText } from './shapes.ts';
-import { upTo } from '../../base/lists.ts';
+import { maxBy, minBy, upTo } from '../../base/lists.ts';
 import { msg, type Message } from '../../base/message.ts';
 
 const words = {
@@ -129,7 +129,7 @@ export function warnOfUnratedCode(cells: readonly string[]): readonly Message[] 
   const ratings = cells.filter((cell) => classifyCell(cell) === 'number').map(Number);
   for (const code of [0, -1]) {
     const others = ratings.filter((rating) => rating !== code);
-    const [min, max] = [Math.min(...others), Math.max(...others)];
+    const [min, max] = [minBy(others), maxBy(others)];
     const isScale = min >= 1 && max <= 10 && new Set(others).size > 2;
     const share = 1 - others.length / ratings.length;
     if (!isScale || share < MIN_UNRATED_SHARE) continue;

@@ -4,7 +4,7 @@ import type { Communicator } from '../../base/collective.ts';
 import { copyBytes } from '../../base/copy.ts';
 import { freeBuffer } from '../../base/free.ts';
 import { limits } from '../../base/limits.ts';
-import { sumBy } from '../../base/lists.ts';
+import { maxBy, sumBy } from '../../base/lists.ts';
 import { withSpill, type SpillIo } from '#node/engine/dataset/spill/file';
 import { toFileOffset, isInFile, type SpillFile } from '../../engine/dataset/spill/locations.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
@@ -104,8 +104,8 @@ export async function exchangeSpans(host: SpanHost, lists: SpanLists): Promise<v
   const size = 4 * Math.ceil(limits.shuffleRoundBytes / 4 / lists.sent.length);
   const sent = lists.sent.map((spans) => splitSpans(spans, size));
   const received = lists.received.map((spans) => splitSpans(spans, size));
-  const rounds = await host.comm.allGather(Math.max(...sent.map(({ length }) => length)));
-  for (let round = 0; round < Math.max(...rounds); round++) {
+  const rounds = await host.comm.allGather(maxBy(sent, ({ length }) => length));
+  for (let round = 0; round < maxBy(rounds); round++) {
     const select = (parts: readonly Span[][]) => parts[round] ?? [];
     await exchangeRound(host, { sent: sent.map(select), received: received.map(select) });
   }

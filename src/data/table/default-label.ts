@@ -2,6 +2,7 @@
 //
 //     tenure  churn  customer_id      churn, since the last column names the rows
 //     rooms   price  notes            price, since the last column has free text
+import { minBy } from '../../base/lists.ts';
 import { areEqualButForRounding } from '../../base/rounding-noise.ts';
 import { plainRange, type ColumnStats } from './column-stats.ts';
 import { DEFAULT_MAX_CATEGORIES, inferColumnType } from './infer-column.ts';
@@ -121,7 +122,7 @@ export function chooseDefaultLabel(
   const last = filled.at(-1) ?? columns.at(-1);
   if (last === undefined) return { column: last };
   const possible = filled.filter((column) => explainUnusable(column, table) === undefined);
-  const best = Math.min(...possible.map(({ heading }) => rankTargetName(heading)));
+  const best = minBy(possible, ({ heading }) => rankTargetName(heading));
   const isText = isProse(last, inferType(last, table));
   const reason = table.named
     ? (explainUnusable(last, table) ?? explainUnlikely(last, possible))

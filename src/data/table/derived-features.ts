@@ -26,7 +26,7 @@ import {
   type NumberColumn,
   type Schema,
 } from '../../engine/dataset/schema.ts';
-import { incrementCount } from '../../base/lists.ts';
+import { incrementCount, maxBy, minBy } from '../../base/lists.ts';
 import type { TypeInference, ColumnType } from './column-type.ts';
 import type { FieldMapping } from './field-mapping.ts';
 
@@ -57,7 +57,7 @@ export function computeDateRange(column: ColumnStats, form: CellFormat) {
   }
   const known = days.filter((day) => !Number.isNaN(day));
   if (known.length > 0) {
-    const [least, largest] = [Math.min(...known), Math.max(...known)];
+    const [least, largest] = [minBy(known), maxBy(known)];
     return { least, largest, hasTimes: !known.every(Number.isInteger) };
   }
   const range = form.dayFirst === false ? column.monthsFirst : column.daysFirst;

@@ -3,7 +3,7 @@
 //   North,Bread,Q1,10
 //   ,,Q2,11
 //   ,Cake,Q1,7
-import { countOccurrences, sumBy, upTo } from '../../base/lists.ts';
+import { countOccurrences, maxBy, sumBy, upTo } from '../../base/lists.ts';
 import { isNumber, type CellRows } from '../probe/cells.ts';
 import type { Dialect, TableRewriter } from '../probe/table-lines.ts';
 import { formatTidyNote } from './findings.ts';
@@ -52,7 +52,7 @@ function haveSameKeys(groups: CellRows): boolean {
   if (2 * keys.size > groups.flat().length) return false;
   if (groups.slice(0, -1).every(({ length }) => length === keys.size)) return true;
   const openers = countOccurrences(groups.map(([key]) => key));
-  if (2 * Math.max(...openers.values()) <= groups.length) return false;
+  if (2 * maxBy(openers.values()) <= groups.length) return false;
   const pairs = groups.flatMap((group) =>
     group.flatMap((a, i) => group.slice(i + 1).map((b) => [a, b])),
   );

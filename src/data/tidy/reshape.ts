@@ -4,7 +4,7 @@
 //     quoted       "age,city" · "34,Rome"          each quoted line is split into cells
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { sumBy } from '../../base/lists.ts';
+import { pushAll, sumBy } from '../../base/lists.ts';
 import { isMissing } from '../missing.ts';
 import { isNumber, isText, splitCells, type CellRows } from '../probe/cells.ts';
 import type { ProbeTask } from '../tasks.ts';
@@ -60,7 +60,7 @@ export function detectTransposedLayout(
     },
     end(write) {
       // Move the classes to the end, so that they become the last column: the default label.
-      if (classes >= 0) buffered.push(...buffered.splice(classes + 1, 1));
+      if (classes >= 0) pushAll(buffered, buffered.splice(classes + 1, 1));
       for (const column of (buffered[0] ?? []).keys()) write(buffered.map((line) => line[column]));
     },
   };

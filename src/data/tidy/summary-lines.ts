@@ -1,5 +1,6 @@
 // Finds the totals and the footer of a text file. Its first and last lines decide whether all rows are added up, so an
 // ordinary table costs no further pass.
+import { pushAll } from '../../base/lists.ts';
 import { limits } from '../../base/limits.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { isText, splitCells, type CellRows } from '../probe/cells.ts';
@@ -176,7 +177,10 @@ export function findSummaryLines(
     return { notes, skipped: { comment }, summaryCells: [...new Set(texts)] };
   }
   const inner = head.purpose === 'corpus' ? [] : totals.filter((row) => !isBelow(row));
-  notes.push(...describeSubtotals(inner), ...warnOfUnprovenTotal(body, [...totals, ...footer]));
+  pushAll(notes, [
+    ...describeSubtotals(inner),
+    ...warnOfUnprovenTotal(body, [...totals, ...footer]),
+  ]);
   if (second < lines.length) {
     const message = msg`ignoring a second table below the first (${quoteLine(lines[second]!.line.text)})`;
     notes.push(formatTidyNote(msg`${message}; save it as a separate file`));

@@ -3,7 +3,7 @@
 //
 //   bundle    for each message: sender, u16 │ receiver, u16 │ size, u32 │ its bytes, padded to whole words
 import { limits } from '../../base/limits.ts';
-import { sumBy } from '../../base/lists.ts';
+import { pushAll, sumBy } from '../../base/lists.ts';
 import { align } from '../memory/address.ts';
 import { checkCapacity } from './check.ts';
 import type { Group, Messages, Transfer } from './group.ts';
@@ -80,7 +80,7 @@ export function* exchangePairwise<Wait>(
     const incoming = reserveBundles(group, level, depth);
     const sizes = yield* group.exchange(writeBundles(group, level, held), incoming);
     held = selectRouted(held, level);
-    incoming.forEach(({ at }, i) => held.push(...readBundle(arena, at, at + sizes[i]!)));
+    incoming.forEach(({ at }, i) => pushAll(held, readBundle(arena, at, at + sizes[i]!)));
   }
   const bySender = new Map(held.map((message) => [message.from, message]));
   const missing = receives.filter(({ host }) => !bySender.has(host));

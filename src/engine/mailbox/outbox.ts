@@ -1,5 +1,6 @@
 // A host's outgoing packets, with one queue and one budget of bytes per second for each link. Packets wait in order
 // until the budget allows them. Without a budget they are sent at once.
+import { minBy } from '../../base/lists.ts';
 import type { Network, Packet } from '../transport/network.ts';
 import { TokenBucket } from './token-bucket.ts';
 
@@ -79,7 +80,7 @@ export class Outbox {
       if (next === undefined || budget === undefined) return [];
       return [budget.waitMs(next.payload.length + headerBytes, nowMs)];
     });
-    return waits.length === 0 ? undefined : Math.min(...waits);
+    return waits.length === 0 ? undefined : minBy(waits);
   }
 
   #flush(to: number): void {

@@ -7,7 +7,7 @@
 //
 // What workers share, signal or exchange in collectives takes the direct links. If every host has a scheduler, there is no tree,
 // and so do the reports (report-exchange.ts).
-import { findIndices } from '../../base/lists.ts';
+import { findIndices, pushAll } from '../../base/lists.ts';
 import type {
   Assignment,
   SchedulerMessage,
@@ -348,7 +348,7 @@ export class ScheduleRouter {
   }
 
   #queueReports(batches: readonly ReportBatch[]): void {
-    this.#reports.push(...batches);
+    pushAll(this.#reports, batches);
     this.#deliverReports();
   }
 

@@ -8,6 +8,7 @@
 //
 // Work on large tables is slow, so it is split into steps, and the host serves other hosts between them (participant.ts). The
 // next input waits until the last step. The payload of a packet is read before the first pause.
+import { minBy } from '../../base/lists.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Network, Packet } from '../transport/network.ts';
 import { acquirePayloadCopy, releasePayload, retainPayload } from '../transport/payloads.ts';
@@ -119,7 +120,7 @@ export class ServerNode {
   /** Clocks of all hosts, as far as this one knows, and the slowest of the others. */
   get clockStatus(): ClockStatus {
     const clocks = this.#shard.clocks.with(this.#network.rank, this.#clock);
-    const minClock = Math.min(...this.#peers.map((rank) => clocks[rank] ?? 0));
+    const minClock = minBy(this.#peers, (rank) => clocks[rank] ?? 0);
     return { clocks, waitsFor: this.#peers.find((rank) => clocks[rank] === minClock) };
   }
 

@@ -1,5 +1,6 @@
 // A host's tables as its server node uses them: flushes local deltas, applies other hosts' deltas, and installs values.
 // It runs on the mailbox thread, and takes the table lock for memory that workers may be using.
+import { pushAll } from '../../base/lists.ts';
 import { assert } from '../../base/assert.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { limits } from '../../base/limits.ts';
@@ -124,7 +125,7 @@ function* packDeltas(
       const taken = cached
         ? takeSlotDeltas(foldContext, cached, slice)
         : takeDeltas(foldContext, from, slice, options);
-      payloads.push(...taken);
+      pushAll(payloads, taken);
       yield;
     }
   }
@@ -210,7 +211,7 @@ const createValuePacker =
         ] as const;
         for (let from = 0; from < rows.length; from += rowsPerStep) {
           const slice = rows.subarray(from, from + rowsPerStep);
-          payloads.push(...packValues(foldContext, spec, slice, encoding));
+          pushAll(payloads, packValues(foldContext, spec, slice, encoding));
           yield;
         }
       }
@@ -237,7 +238,7 @@ function createLogFlush(
       const parts = ranks.map((): Uint8Array[] => []);
       for (const [owner, payloads] of parts.entries()) {
         for (const log of owner === rank ? [] : logs) {
-          payloads.push(...packLog(foldContext, log, tables, ownedRows(cluster, owner)));
+          pushAll(payloads, packLog(foldContext, log, tables, ownedRows(cluster, owner)));
           yield;
         }
       }
@@ -262,7 +263,7 @@ function createLogFlush(
         for (const record of log.records(tables)) {
           const spec = tables[record.table];
           if (spec !== undefined)
-            touched.push(...findTouchedRows(foldContext, record, localRange(spec)));
+            pushAll(touched, findTouchedRows(foldContext, record, localRange(spec)));
         }
         yield;
       }

@@ -8,6 +8,7 @@
 //
 // So own deltas are never counted twice or lost, and rounding errors cannot grow: each value that arrives replaces
 // the cached one.
+import { minBy, pushAll } from '../../base/lists.ts';
 import { assert } from '../../base/assert.ts';
 
 export type ClientConfig = {
@@ -126,7 +127,7 @@ export class Client {
 
   /** Epoch of the oldest own batch that some owner has not included; epoch + 1 if all batches are included. */
   get oldest(): number {
-    return Math.min(this.#epoch, ...this.#included) + 1;
+    return Math.min(this.#epoch, minBy(this.#included)) + 1;
   }
 
   get epoch(): number {
@@ -178,10 +179,10 @@ export class Client {
     }
     if (this.#config.eager)
       this.#pushedClocks[from] = Math.max(this.#pushedClocks[from] ?? 0, clock);
-    for (const id of answers) outputs.push(...this.#onAnswer(id, from, clock));
-    outputs.push(...this.#advanceVisible());
+    for (const id of answers) pushAll(outputs, this.#onAnswer(id, from, clock));
+    pushAll(outputs, this.#advanceVisible());
     // With fewer batches in flight, a flush that `epochsMax` held back may go ahead.
-    outputs.push(...this.#flush(false));
+    pushAll(outputs, this.#flush(false));
     return outputs;
   }
 
@@ -209,7 +210,7 @@ export class Client {
     const outputs: ClientOutput[] = [];
     for (let table = 0; table < this.#visible.length; table++) {
       const clocks = this.#config.eager ? this.#pushedClocks : (this.#answered[table] ?? []);
-      const clock = Math.min(...clocks);
+      const clock = minBy(clocks);
       if (clock <= (this.#visible[table] ?? 0)) continue;
       this.#visible[table] = clock;
       outputs.push({ kind: 'visible', table, clock });

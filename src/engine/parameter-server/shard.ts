@@ -9,6 +9,7 @@
 // hosts a clock takes one trip, not two. No other host has a complete copy of these rows: a run that loses their
 // owner ends. In an ordered run (bulk-synchronous) batches are held until those of all hosts have arrived, and are
 // applied in rank order, so that sums do not depend on the order of arrival.
+import { minBy, pushAll } from '../../base/lists.ts';
 import { assert } from '../../base/assert.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { RowSet, type RowList } from './row-set.ts';
@@ -270,11 +271,11 @@ export class Shard {
       if (!silent) this.#epochsWithDeltas.add(epoch);
       // An epoch is applied once all hosts have sent it. The epochs of two hosts may differ: after a quiet clock a
       // host waits for no values, so its next batch may overtake another host's last one.
-      if (Math.min(...this.#epochs) === this.#applied) return outputs;
+      if (minBy(this.#epochs) === this.#applied) return outputs;
       this.#applied += 1;
       const isSilent = !this.#epochsWithDeltas.delete(this.#applied);
       outputs.push({ kind: 'applyHeld', epoch: this.#applied, hasNoUpdates: isSilent });
-      if (isSilent) outputs.push(...this.#skipPush());
+      if (isSilent) pushAll(outputs, this.#skipPush());
     }
     outputs.push({ kind: 'clock', clock: this.#clockFor(rank) });
     return outputs;

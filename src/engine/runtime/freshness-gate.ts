@@ -2,6 +2,7 @@
 // other hosts, three things must be fresh: the clocks of this host's workers, this host's own rows, and its cached
 // rows of other hosts. A row is requested through the mailbox if it is not cached, or if it is too old and its
 // owner does not send updates eagerly. For replicated tables, ../parameter-server/replicas/pace.ts decides.
+import { minBy } from '../../base/lists.ts';
 import { ringAddress } from '../memory/layout.ts';
 import { createSender, type RowRequestMessage } from './messages.ts';
 import { openRingWriter } from '../memory/ring.ts';
@@ -259,7 +260,7 @@ export function createGate(actor: ProgramActorContext): Gate {
       const cached = listReadTables(plan).map(
         (table) => fetchedClock(table, reads) ?? control.tableClock(table.id),
       );
-      return Math.min(control.minClock(), control.shardClock(), replicaClock(), ...cached);
+      return Math.min(control.minClock(), control.shardClock(), replicaClock(), minBy(cached));
     },
     isBarrier,
     announceBarrier(clock) {

@@ -1,4 +1,5 @@
 // The time that workers spend not computing, in runs on several hosts.
+import { maxBy } from '../../base/lists.ts';
 
 /** Means over workers, in ms. */
 export type IdleTime = {
@@ -27,7 +28,7 @@ export function splitClock(
     schedulerMs,
   }: Readonly<Record<'workers' | 'clockMs' | 'schedulerMs', number>>,
 ): IdleTime {
-  const slowestMs = Math.max(0, ...pushesMs);
+  const slowestMs = Math.max(0, maxBy(pushesMs));
   const meanMs = pushesMs.reduce((sum, ms) => sum + ms, 0) / workers;
   const idleMs = Math.max(0, clockMs - meanMs);
   const waitingMs = Math.min(idleMs, slowestMs - meanMs + schedulerMs);

@@ -1,4 +1,5 @@
 // Fits the tables that a program declares to a run: adds the runtime's own, and allocates what several hosts need for them.
+import { minBy } from '../../base/lists.ts';
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { align } from '../memory/address.ts';
@@ -25,7 +26,7 @@ import {
 function ledgerSpec(workers: number, specs: readonly TableSpec[], run: Policy): TableSpec {
   const read = specs.filter(({ access }) => access !== 'none');
   const bounds = read.map(({ staleness = run.staleness }) => staleness);
-  const staleness = bounds.length === 0 ? run.staleness : Math.min(...bounds);
+  const staleness = bounds.length === 0 ? run.staleness : minBy(bounds);
   return {
     name: ledgerTable,
     rows: workers,

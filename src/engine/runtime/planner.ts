@@ -1,4 +1,5 @@
 // Makes the plan of a run (plan.ts): checks what the program declares, and allocates its tables, buffers and logs.
+import { minBy } from '../../base/lists.ts';
 import { numberWorkers } from '../../base/assignment.ts';
 import { limits } from '../../base/limits.ts';
 import { SystemError, toFault, withLocation } from '../../base/errors.ts';
@@ -339,7 +340,10 @@ export function* planRun(
   const { cluster, tables, audit, resume, stalenessCap: cap = Infinity } = plan;
   if (!cluster || !tables.some(({ access }) => access === 'replicated')) return plan;
   const passClocks = program.passClocks?.(setup) ?? cluster.clocks;
-  const staleness = Math.min(cap || 1, ...tables.map(({ policy }) => policy.staleness || 1));
+  const staleness = Math.min(
+    cap || 1,
+    minBy(tables, ({ policy }) => policy.staleness || 1),
+  );
   const isExplicit = tables.some(
     ({ id, access }) => access === 'replicated' && (specs[id]!.staleness ?? cap) < Infinity,
   );

@@ -1,5 +1,6 @@
 // Copies the rows that a push declares, points its table views at the copies, and measures their lag in clocks. An
 // audited run checks this lag against the ledger, a table in which each worker counts its finished clocks.
+import { minBy } from '../../base/lists.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Reads } from '../program/program.ts';
 import type { DeltaLog } from '../parameter-server/delta-log.ts';
@@ -94,7 +95,7 @@ export function createTableReader(
     const seen = Array.from({ length: workers }, (_, w) =>
       isChecked(w - toGlobalWorker(plan, 0)) ? resumedClocks + (ledger.get(w)[0] ?? 0) : clock,
     );
-    countRead(clock, Math.min(...seen, isLocal ? gate.visibleClock({}) : clock));
+    countRead(clock, Math.min(minBy(seen), isLocal ? gate.visibleClock({}) : clock));
     const policy = resolveReadPolicy(readPolicy(plan.tables, plan.policy), gate.isBarrier(clock));
     const violation = findStalenessViolation(policy, { worker, clock, ledger: seen });
     if (violation) throw new SystemError('ERR_STALENESS', formatViolation(violation));

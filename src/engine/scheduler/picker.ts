@@ -93,7 +93,7 @@ export function createOrderPicker(
       return Int32Array.from(taken);
     },
     putBack(variables) {
-      returned.unshift(...variables);
+      returned = [...variables, ...returned];
     },
     save: () => ({ returned: Int32Array.from(returned), cursor, block, passesLeft }),
     restore(state) {

@@ -1,4 +1,5 @@
 // Distributes items over workers. For blocks that rotate between hosts, see src/models/core/parallel/phases.ts.
+import { minBy } from '../../base/lists.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 
 /**
@@ -15,7 +16,7 @@ export function balance<T>(
   const byCost = items.map((item, index) => ({ item, index, cost: cost(item) }));
   byCost.sort((a, b) => b.cost - a.cost || a.index - b.index);
   for (const { item, cost: itemCost } of byCost) {
-    const lightest = loads.indexOf(Math.min(...loads));
+    const lightest = loads.indexOf(minBy(loads));
     shares[lightest]?.push(item);
     loads[lightest] = (loads[lightest] ?? 0) + itemCost;
   }

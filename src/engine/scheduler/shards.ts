@@ -10,6 +10,7 @@
 // Proposals are made while earlier phases are being updated, so they take no extra time. The picks do not depend on
 // which worker makes them: the program sets the number of shards, not the number of workers, and each order has a
 // seed for the draws.
+import { pushAll } from '../../base/lists.ts';
 import { SystemError } from '../../base/errors.ts';
 import { createPrng, type Prng } from '../../base/prng.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
@@ -107,10 +108,10 @@ export function createCoordinator(options: ScheduleOptions): Coordinator {
       }
       return undefined;
     },
-    putBack: (picker, left) => void states[picker]!.left.push(...left),
+    putBack: (picker, left) => void pushAll(states[picker]!.left, left),
     recordChanges(picker, picked, changes) {
-      states[picker]!.ended.push(...picked);
-      states[picker]!.changes.push(...changes);
+      pushAll(states[picker]!.ended, picked);
+      pushAll(states[picker]!.changes, changes);
     },
     priority: (_, variable) => drawn.get(variable) ?? 0,
   };

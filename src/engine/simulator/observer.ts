@@ -4,6 +4,7 @@
 //   host 0  own rows ─┐
 //   host 1  own rows ─┼─▶ Observation        every `stepMs`; when there are too many, every other
 //   host 2  own rows ─┘                      one is dropped and the step doubles
+import { minBy } from '../../base/lists.ts';
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -85,7 +86,7 @@ export class Observer {
         tables[i]?.set(arena.u8.subarray(from, at + owned.last * rowBytes), owned.first * rowBytes);
       });
     }
-    const clock = Math.min(...this.#hosts.map((host) => host.clock));
+    const clock = minBy(this.#hosts, (host) => host.clock);
     const sum = this.#hosts.reduce((all, { clockMean }) => all + clockMean, 0);
     return { atMs, clock, clockMean: sum / this.#hosts.length, tables };
   }

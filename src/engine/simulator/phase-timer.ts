@@ -1,6 +1,7 @@
 // Times what simulated hosts do between their synchronization points: loading, evaluation and the like. The hosts share
 // one thread, so they take turns: a host keeps its turn, also while it reads a file, until it waits for the others.
 // A phase then takes as long as its slowest host.
+import { maxBy } from '../../base/lists.ts';
 
 export class PhaseTimer {
   readonly #nowMs: () => number;
@@ -65,7 +66,7 @@ export class PhaseTimer {
       this.#charge(turn.rank, nowMs - turn.sinceMs);
       turn.sinceMs = nowMs;
     }
-    return this.#busyMs.reduce((sum, byRank) => sum + Math.max(...byRank), 0);
+    return this.#busyMs.reduce((sum, byRank) => sum + maxBy(byRank), 0);
   }
 
   #charge(rank: number, ms: number): void {

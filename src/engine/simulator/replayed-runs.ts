@@ -1,4 +1,5 @@
 // Replays recorded runs. Runs with staleness follow the recorded order; other runs are deterministic and simply rerun.
+import { maxBy } from '../../base/lists.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { SendOptions } from '../runtime/plan.ts';
 import { divergedError } from '../runtime/record/bytes.ts';
@@ -24,7 +25,7 @@ type TimedRecording = Extract<RunRecording, { kind: 'timed' }>;
 
 function toRunResult(host: ReplayedHost): RunResult {
   const stalenessHistogram = sumLags(host.summaries.map(({ lags }) => lags));
-  const clocks = Math.max(...host.summaries.map((summary) => summary.clocks));
+  const clocks = maxBy(host.summaries, (summary) => summary.clocks);
   return { plan: host.plan, clocks, stalenessHistogram, tableBytes: [] };
 }
 

@@ -1,5 +1,6 @@
 // Runs of all hosts on virtual time: the real program, workers, server nodes and sessions, over a simulated network with
 // the chosen faults. Real time passes only for the computation.
+import { maxBy } from '../../base/lists.ts';
 import { fromFault, SystemError } from '../../base/errors.ts';
 import { createPrng } from '../../base/prng.ts';
 import type { Event } from '../runtime/messages.ts';
@@ -224,8 +225,8 @@ function summarizeTraffic(network: VirtualNetwork, size: number) {
   return {
     bytesSent: sumByHost('bytesSent').reduce((sum, bytes) => sum + bytes, 0) / size,
     busiest: {
-      bytes: Math.max(...sumByHost('bytesSent'), ...sumByHost('bytesReceived')),
-      packets: Math.max(...sumByHost('packetsSent'), ...sumByHost('packetsReceived')),
+      bytes: Math.max(maxBy(sumByHost('bytesSent')), maxBy(sumByHost('bytesReceived'))),
+      packets: Math.max(maxBy(sumByHost('packetsSent')), maxBy(sumByHost('packetsReceived'))),
     },
   };
 }

@@ -2,6 +2,7 @@
 //
 // A write precedes another if its clock was pulled before the other's was scheduled, if a barrier lies between them, or
 // if a chain of signals leads from the one worker to the other.
+import { minBy } from '../../base/lists.ts';
 
 /** When a worker has written. `epoch`: the number of signals that it had sent before. */
 export type Stamp = {
@@ -28,7 +29,7 @@ export function createWriteOrder(workers: number) {
   const oldestByClock = new Map<number, number>();
   return {
     schedule: (clock: number) =>
-      void oldestByClock.set(clock, Math.min(clock, ...oldestByClock.keys())),
+      void oldestByClock.set(clock, Math.min(clock, minBy(oldestByClock.keys()))),
     pull: (clock: number) => void oldestByClock.delete(clock),
     begin: (worker: number, clock: number, stage: number) =>
       void Object.assign(states[worker]!, { clock, stage }),

@@ -1,4 +1,5 @@
 // A host as a member of a job of several hosts: the supervisor's calls to its mailbox thread, from joining to leaving.
+import { maxBy, minBy } from '../../base/lists.ts';
 import { proxy, transfer } from 'comlink';
 import { collective } from '../../base/collective.ts';
 import { detectPlacement, sharesCores } from '../../base/core-sharing.ts';
@@ -79,7 +80,7 @@ export class Membership {
     return {
       ...world,
       // Hosts that compete for cores mostly measure their wait for one.
-      roundTripMs: isCrowded ? Math.min(...measured) : Math.max(...measured),
+      roundTripMs: isCrowded ? minBy(measured) : maxBy(measured),
       sharesCores: isCrowded,
       isMixed: placements.some((host) => host.platform !== platform),
       memoryShares: divideMemory(placements),

@@ -5,6 +5,7 @@
 //   host ── "end" ─────▶ all its threads    a broadcast: loaders when reading ends, then the others
 //   host ◀── ThreadProfile ── each
 import { BroadcastChannel } from 'node:worker_threads';
+import { pushAll } from '../../base/lists.ts';
 import { limits } from '../../base/limits.ts';
 import { sumKernelTimes, createKernelSlots } from '../runtime/meter/slots.ts';
 import { replyChannelName, machineMs, createThreadMeter } from '../runtime/meter/thread-meter.ts';
@@ -74,7 +75,7 @@ export class Meters {
     const group = createGroup();
     return {
       metering: { ...this.#createConfig({ role: 'loader', number: 0 }), ...group },
-      end: async () => void this.#ended.push(...(await collectProfiles(group))),
+      end: async () => void pushAll(this.#ended, await collectProfiles(group)),
     };
   }
 
@@ -85,7 +86,7 @@ export class Meters {
 
   /** Ends all meters. */
   async end(): Promise<readonly ThreadProfile[]> {
-    this.#ended.push(...(await collectProfiles(this.#group)), this.own.end());
+    pushAll(this.#ended, [...(await collectProfiles(this.#group)), this.own.end()]);
     const zero = this.#allJoinedMs;
     return this.#ended.map(({ beganMs, endedMs, ...profile }) => {
       return { ...profile, beganMs: beganMs - zero, endedMs: endedMs - zero };

@@ -1,6 +1,7 @@
 // Reports the status of a watched host a few times a second. Combines the gauges of its threads (src/engine/runtime/gauge.ts),
 // the mailbox's view of other hosts, and the totals of earlier runs of the same job. It exists only while the host is
 // watched.
+import { maxBy } from '../../base/lists.ts';
 import type { MailboxReport } from '../mailbox/actor.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { HostStatus, WorkerStatus } from '../program/events.ts';
@@ -113,7 +114,7 @@ export class Reporter {
     const { program, stalenessBound, staleness, hostClocks } = this.#status(performance.now());
     const clocks = this.#waits.map((_, thread) => this.#options.control.clock(thread));
     if (this.#run?.addsToTotals === true) {
-      const maxClock = Math.max(...hostClocks, ...clocks);
+      const maxClock = Math.max(maxBy(hostClocks), maxBy(clocks));
       const all = hostClocks.map(() => maxClock);
       this.#final = { program, stalenessBound, staleness, hostClocks: all, clocks };
     }

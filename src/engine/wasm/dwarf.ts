@@ -1,5 +1,6 @@
 // Source lines of a module with DWARF, as clang, Rust and Zig write it. Decodes the line programs of .debug_line (DWARF
 // 5, section 6.2, and its earlier versions) into rows { address, file, line }.
+import { pushAll } from '../../base/lists.ts';
 import { Reader } from './bytes.ts';
 import { readFixed, readCString, readFormValue, type Sections } from './dwarf-values.ts';
 import { readUnits, type Unit } from './inlined.ts';
@@ -129,7 +130,7 @@ export function readLineRows(sections: Sections, codeBytes: number): readonly Li
     const end = readFixed(reader, 4) + reader.at;
     const header = readHeader(reader, sections);
     const unitRows = runLineProgram(reader, end, header);
-    rows.push(...(unit ? unitRows.map((row) => mapToCallSite(row, header.names, unit)) : unitRows));
+    pushAll(rows, unit ? unitRows.map((row) => mapToCallSite(row, header.names, unit)) : unitRows);
     reader.at = end;
   }
   // If a function ends at the address where the next begins, that address gets the next function's line.

@@ -1,5 +1,6 @@
 // Reads inlined calls from DWARF 4 (sections 2.17 and 3.3.8), as Rust writes it. A loop `for i in 0..n` is inlined code
 // from Rust's library. The call sites map such code back to the kernel's own source line.
+import { pushAll } from '../../base/lists.ts';
 import { Reader } from './bytes.ts';
 import { readFixed, readFormValue, type Sections } from './dwarf-values.ts';
 
@@ -98,7 +99,10 @@ function readUnit(reader: Reader, end: number, sections: Sections) {
       ? readRanges(sections, number(attributes.ranges), base)
       : [[low, number(attributes.high) + (isAddress ? 0 : low)] as const];
     const [file, line] = [number(attributes.file), number(attributes.line)];
-    calls.push(...ranges.map(([from, to]) => ({ from, to, file, line })));
+    pushAll(
+      calls,
+      ranges.map(([from, to]) => ({ from, to, file, line })),
+    );
   }
   return unit && { ...unit, calls };
 }

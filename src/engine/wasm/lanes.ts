@@ -2,6 +2,7 @@
 //
 // The same 128 bits may be four f32, four i32, two f64 or two i64; or they stay whole, for operations on bytes. Each
 // use of a vector votes for a shape, and the next round of scalar.ts gives the vector the winning shape.
+import { pushAll } from '../../base/lists.ts';
 import { encodeSigned, encodeUnsigned } from './bytes.ts';
 import { opcodes, prefixFactor, type ValueType } from './opcodes.ts';
 
@@ -51,7 +52,7 @@ export class Writer {
   }
 
   emit(name: string, ...following: readonly number[]): void {
-    this.code.push(...codes.get(name)!, ...following);
+    pushAll(this.code, [...codes.get(name)!, ...following]);
   }
 
   addLocal(letter: ValueType): number {

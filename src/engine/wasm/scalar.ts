@@ -4,6 +4,7 @@
 //   v128.load     local.get $at  f32.load            local.set $a0
 //                 local.get $at  f32.load offset=4   local.set $a1 …
 //   f32x4.add     local.get $a0  local.get $b0  f32.add  local.set $c0 …
+import { pushAll } from '../../base/lists.ts';
 import { lastItem } from '../../base/assert.ts';
 import { findReachable } from './sites.ts';
 import { encodeSigned } from './bytes.ts';
@@ -81,7 +82,7 @@ class Lowering {
   }
 
   #copy({ bytes }: Instruction): void {
-    this.writer.code.push(...bytes);
+    pushAll(this.writer.code, bytes);
   }
 
   #drop(count: number): void {

@@ -3,6 +3,7 @@
 //
 //   sums[i] = 0     i32.store offset=1024 (i32.shl i 2)     static: a constant address and an index
 //   x[256] = 0      i32.store offset=1024 (x)               not static: x is an argument, or loaded from memory
+import { pushAll } from '../../base/lists.ts';
 import type { Body, Instruction, Module } from './module.ts';
 
 /** Part of the memory. */
@@ -178,7 +179,10 @@ class DataFlowPass {
       case 'call': {
         const { type } = this.#module.bodies[number]!;
         this.#take(type.takes.length);
-        this.#stack.push(...type.results.map(() => unknown));
+        pushAll(
+          this.#stack,
+          type.results.map(() => unknown),
+        );
         break;
       }
       default:

@@ -1,4 +1,5 @@
 // Analyses the trace of a kernel call: how often each line ran, its memory access patterns, and its minimum work.
+import { maxBy } from '../../base/lists.ts';
 import type { Instruction } from './module.ts';
 import type { SiteMap } from './sites.ts';
 import { lineBytes, type Event } from './trace.ts';
@@ -172,7 +173,7 @@ export function analyzeTrace(
   const { regions, from, cacheBytes = 0 } = memory;
   const runs = events.map(() => 0);
   const streams = events.map(createStream);
-  const lines = createLineTracker(Math.max(from, ...regions.map(({ at, bytes }) => at + bytes)));
+  const lines = createLineTracker(maxBy(regions, ({ at, bytes }) => at + bytes, from));
   let outside: OutOfBounds | undefined;
   for (let i = 0; i < cells.length; i += 2) {
     const number = cells[i]!;

@@ -1,5 +1,6 @@
 // Traces a kernel with an instrumented copy. The copy writes a record { site, address } to a buffer for every memory
 // access, and for every basic block that it enters. A bulk copy or fill counts as one access per cache line.
+import { pushAll } from '../../base/lists.ts';
 import { encodeSigned, encodeUnsigned } from './bytes.ts';
 import { replaceBodies, type Body, type Instruction, type Module } from './module.ts';
 import { isBulk, valueTypeCodes, type ValueType } from './opcodes.ts';
@@ -109,7 +110,7 @@ export function instrumentModule(module: Module, { steps }: SiteMap, buffer: Buf
         const end = bodySteps.findIndex((other, j) => j > i && other.startsBlock);
         const stretch = bodySteps.slice(i, end === -1 ? undefined : end);
         const event = events.push({ kind: 'stretch', steps: stretch }) - 1;
-        code.push(...encodeRecord(event, buffer, count));
+        pushAll(code, encodeRecord(event, buffer, count));
       }
       const size = accessBytes(instruction);
       if (size > 0) {
@@ -117,16 +118,22 @@ export function instrumentModule(module: Module, { steps }: SiteMap, buffer: Buf
         const [, offset = 0] = instruction.numbers;
         const event = events.push({ kind: 'access', step, offset, bytes: size, writes }) - 1;
         const value = instruction.opcode.takes![1];
-        if (value) code.push(...local('set', tempLocal(value)));
-        code.push(...local('tee', address), ...encodeRecord(event, buffer, count, address));
-        if (value) code.push(...local('get', tempLocal(value)));
+        if (value) pushAll(code, local('set', tempLocal(value)));
+        pushAll(code, [...local('tee', address), ...encodeRecord(event, buffer, count, address)]);
+        if (value) pushAll(code, local('get', tempLocal(value)));
       } else if (isBulk(instruction.opcode.name)) {
-        code.push(...[length, source, target].flatMap((index) => local('set', index)));
-        if (instruction.opcode.name === 'memory.copy') code.push(...recordRange(step, source));
-        code.push(...recordRange(step, target));
-        code.push(...[target, source, length].flatMap((index) => local('get', index)));
+        pushAll(
+          code,
+          [length, source, target].flatMap((index) => local('set', index)),
+        );
+        if (instruction.opcode.name === 'memory.copy') pushAll(code, recordRange(step, source));
+        pushAll(code, recordRange(step, target));
+        pushAll(
+          code,
+          [target, source, length].flatMap((index) => local('get', index)),
+        );
       }
-      code.push(...instruction.bytes);
+      pushAll(code, instruction.bytes);
     });
     return { locals: [...body.locals.slice(body.type.takes.length), ...extraLocals], code };
   });

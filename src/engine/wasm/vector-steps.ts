@@ -1,4 +1,5 @@
 // Splits each vector instruction into operations on its lanes. Lanes of 8 and 16 bits stay together.
+import { pushAll } from '../../base/lists.ts';
 import { encodeSigned, encodeUnsigned } from './bytes.ts';
 import { laneBytes, laneCount, laneType, type Shape, type Vector } from './lanes.ts';
 import type { Writer } from './lanes.ts';
@@ -78,7 +79,7 @@ function keepVectorToScalar({
     if (typeof operand === 'number') writer.get(operand);
     else writer.push(operand, 'v', 0);
   }
-  writer.code.push(...bytes);
+  pushAll(writer.code, bytes);
 }
 
 /** Bitwise operations: and, or, xor, andnot, not, bitselect. */

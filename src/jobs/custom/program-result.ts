@@ -1,4 +1,5 @@
 // Reads the tables of a user's program after its run: converts them to tensors, and warns if nothing was learnt.
+import { pushAll } from '../../base/lists.ts';
 import type { Dataset, Labelling } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { hasNumericClasses } from '../../models/core/prepare/labels.ts';
@@ -47,7 +48,7 @@ function* sparseTensors({ host: { arena } }: Session, table: Table): Generator<v
 export function* tablesToTensors(session: Session, run: RunResult): Generator<void, Tensor[]> {
   const tensors: Tensor[] = [];
   for (const table of listUserTables(run)) {
-    if (table.layout === 'sparse') tensors.push(...(yield* sparseTensors(session, table)));
+    if (table.layout === 'sparse') pushAll(tensors, yield* sparseTensors(session, table));
     else tensors.push(yield* denseTensor(session, table));
   }
   return tensors;

@@ -7,6 +7,7 @@
 //    └── timeout, signal, deadline ──▶ exit
 //
 // Once the files of the launch are known, a host stands by only after it has checked its own against them.
+import { pushAll } from '../../base/lists.ts';
 import type { Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { formatMessage, joinMessages, msg, splitLines, type Message } from '../../base/message.ts';
@@ -143,7 +144,10 @@ export class ElasticMachine {
       }
       if (output.kind === 'setAside') {
         blamed = output.members;
-        outputs.push(...blamed.flatMap((member) => this.#setAside(member, output.fault)));
+        pushAll(
+          outputs,
+          blamed.flatMap((member) => this.#setAside(member, output.fault)),
+        );
       } else outputs.push(output);
     }
     this.#isOver = outputs.at(-1)?.kind === 'exit';

@@ -115,7 +115,8 @@ function createArguments(options: KubernetesOptions): readonly string[] {
   // Words after `--` are not options.
   const end = line.includes('--') ? line.indexOf('--') : line.length;
   const keys = listSecretAddresses(line);
-  return line.toSpliced(end, 0, ...added.flat()).map((word) => escapeArgument(word, keys));
+  const words = [...line.slice(0, end), ...added.flat(), ...line.slice(end)];
+  return words.map((word) => escapeArgument(word, keys));
 }
 
 const createLabels = ({ labels = {} }: KubernetesOptions) =>

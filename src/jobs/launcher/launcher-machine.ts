@@ -18,6 +18,7 @@
 //
 // A cause is a host's own fault, or a host that ended or fell silent without a message. A host that only lost a peer is
 // a symptom: the machine then waits up to limits.causeGraceMs for the cause.
+import { maxBy } from '../../base/lists.ts';
 import { assert } from '../../base/assert.ts';
 import type { Fault } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
@@ -478,7 +479,7 @@ export class LauncherMachine {
   /** The highest clock of any host. Hosts that only work for another host's scheduler report no clock. */
   get #clock(): number | undefined {
     const clocks = this.#ranks.flatMap(({ clock }) => clock ?? []);
-    return clocks.length === 0 ? undefined : Math.max(...clocks);
+    return clocks.length === 0 ? undefined : maxBy(clocks);
   }
 
   /** Describes the progress of a host. */

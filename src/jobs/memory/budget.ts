@@ -1,4 +1,5 @@
 // The memory that a job may take for its data, on one host.
+import { minBy } from '../../base/lists.ts';
 import { getMemoryLimit } from '../../base/resource-limits.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
@@ -88,7 +89,7 @@ export function computePrescanThreshold(
   const { memoryShares = [], threads } = host.world;
   const least = Math.min(
     computeMemoryBudget(host, job).budgetBytes,
-    ...memoryShares.map((total, rank) => computeSharedMemory(total, threads[rank]!)),
+    minBy(memoryShares.map((total, rank) => computeSharedMemory(total, threads[rank]!))),
   );
   return Math.min(limits.rowCountThresholdBytes, least / textExpansion);
 }

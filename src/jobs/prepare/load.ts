@@ -1,5 +1,6 @@
 // Prepares a training on all hosts: connects them, finds the model and any checkpoint to resume from, and reads the
 // data in the form that the model needs.
+import { pushAll } from '../../base/lists.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { importsUserCode, isProgramPath } from '../../base/program-path.ts';
@@ -220,7 +221,7 @@ export async function prepareJob(
         source?.model,
       );
       const settled = source ? applyReplay(job, resolved, source) : job;
-      folders.push(...(await reserveFolders(settled, world)));
+      pushAll(folders, await reserveFolders(settled, world));
       const context = { model: resolved, world, hooks };
       const split = await resolveSplitFolder(settled, { ...context, comm });
       await announceJobFiles({ ...context, job: split }, comm);

@@ -2,7 +2,7 @@
 // on all its listed hosts.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { sumBy, upTo } from '../../base/lists.ts';
+import { maxBy, sumBy, upTo } from '../../base/lists.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { defaultPartitionCount, type World } from '../../base/world.ts';
@@ -22,7 +22,7 @@ function requireFirstPartition({ threads }: World, partitions: number, idle: Mes
   const fits = (most: number) =>
     sumBy(threads, (count) => Math.min(count, most)) <= partitions * threads[0]!;
   const most = upTo(limits.workersMax + 1).findLast(fits)!;
-  if (most >= threads[0]! && most < Math.max(...threads))
+  if (most >= threads[0]! && most < maxBy(threads))
     throw new SystemError('ERR_CONFIG', idle, { threads: most });
 }
 

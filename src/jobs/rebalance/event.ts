@@ -1,5 +1,5 @@
 // Tells the user what a move has changed.
-import { findIndices, sumBy, upTo } from '../../base/lists.ts';
+import { findIndices, maxBy, sumBy, upTo } from '../../base/lists.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { JobEvent } from '../job.ts';
 import type { Move } from './policy.ts';
@@ -16,7 +16,7 @@ function describeChange({ before, shares, speeds }: Move, joinedRanks: readonly 
     return `waiting for ${ranks} ${leftOut.join(', ')} takes longer than ${their} work would; the other hosts go on`;
   }
   const changes = shares.map((share, rank) => Math.abs(Math.log(share / before[rank]!)));
-  const rank = changes.indexOf(Math.max(...changes));
+  const rank = changes.indexOf(maxBy(changes));
   const cause = `rank ${joinedRanks[rank]} runs at ${percent(speeds[rank]!)} of the fastest host's speed`;
   return `${cause}; its share of the rows goes from ${percent(before[rank]!)} to ${percent(shares[rank]!)}`;
 }

@@ -76,14 +76,12 @@ export class Monitor {
 
   #addPeriod(period: Period, { isRelative }: Activity): void {
     const { ms, busyMs } = period;
-    const scale = isRelative ? ms / Math.max(...busyMs) : 1;
+    const scale = isRelative ? ms / maxBy(busyMs) : 1;
     const count = this.#periods.push({ ...period, busyMs: busyMs.map((time) => scale * time) });
     if (count < limits.speedSamplesMax) return;
     // The older half is kept at half the resolution.
-    const older = this.#periods.splice(0, count / 2);
-    this.#periods.unshift(
-      ...upTo(count / 4).map((i) => mergePeriods(older.slice(2 * i, 2 * i + 2))),
-    );
+    const older = upTo(count / 4).map((i) => mergePeriods(this.#periods.slice(2 * i, 2 * i + 2)));
+    this.#periods = [...older, ...this.#periods.slice(count / 2)];
   }
 
   #decide({ world, partitions }: Activity, samples: readonly Sample[]): Move | undefined {

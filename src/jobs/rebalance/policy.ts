@@ -6,7 +6,7 @@
 // A host that costs more than it brings gets no partitions. No other waits for it any more, so it never gets them back.
 import { limits } from '../../base/limits.ts';
 import { fastLink } from '../../base/link.ts';
-import { findIndices, maxBy, sumBy, upTo } from '../../base/lists.ts';
+import { findIndices, maxBy, minBy, sumBy, upTo } from '../../base/lists.ts';
 
 /** A period of `ms` in which all hosts made progress. */
 export type Period = {
@@ -94,7 +94,7 @@ function apportion(
       : Math.ceil((count + 1) / threads[rank]!) * partitionMs[rank]!;
   for (let left = sumBy(shares) - sumBy(counts); left > 0; left--) {
     const times = counts.map(predictNext);
-    counts[times.indexOf(Math.min(...times))]! += 1;
+    counts[times.indexOf(minBy(times))]! += 1;
   }
   return counts;
 }
@@ -106,7 +106,7 @@ function predictOverheadMs(
 ): number {
   if (members.length === 1) return 0;
   const slowestMs = maxBy(members, (rank) => roundTripsMs[rank] ?? 0, fastLink.roundTripMs);
-  return (overheadMs * slowestMs) / Math.max(fastLink.roundTripMs, ...roundTripsMs);
+  return (overheadMs * slowestMs) / Math.max(fastLink.roundTripMs, maxBy(roundTripsMs));
 }
 
 /** The hosts that would be fastest without all the others, and have the memory for that. The costliest ones go first. */
@@ -127,7 +127,7 @@ function chooseMembers(situation: Situation, period: Period): readonly number[] 
     .map((_, count) => [0, ...others.slice(0, count)])
     .filter((members) => sumBy(members, countRoom) >= total);
   const predicted = candidates.map(predictMs);
-  return candidates[predicted.indexOf(Math.min(...predicted))];
+  return candidates[predicted.indexOf(minBy(predicted))];
 }
 
 export function chooseMove(situation: Situation): Move | undefined {
@@ -143,7 +143,7 @@ export function chooseMove(situation: Situation): Move | undefined {
   // The median ignores a quarter with a stall.
   const relativeTimes = recent.map((period) => {
     const times = measurePartitions(situation, period);
-    const fastest = Math.min(...times);
+    const fastest = minBy(times);
     return times.map((ms) => ms / fastest);
   });
   const typical = threads.map((_, rank) => {
@@ -155,7 +155,7 @@ export function chooseMove(situation: Situation): Move | undefined {
     const predict = (rank: number) => Math.ceil(counts[rank]! / threads[rank]!) * times[rank]!;
     const members = findIndices(counts, (count) => count > 0);
     const iterationMs = maxBy(members, predict, 0) + predictOverheadMs(period, members);
-    return Math.max(...period.busyMs) + (period.overheadMs ?? 0) - iterationMs;
+    return maxBy(period.busyMs) + (period.overheadMs ?? 0) - iterationMs;
   };
   const divided = apportion(situation, typical, upTo(threads.length));
   const mayLeaveOut = recent.every(({ overheadMs }) => overheadMs);
@@ -164,12 +164,10 @@ export function chooseMove(situation: Situation): Move | undefined {
   const isBetter = (period: Period) =>
     computeSavedMs(period, fewer) > computeSavedMs(period, divided);
   const shares = recent.every(isBetter) ? fewer : divided;
-  if (
-    recent.some((period) => computeSavedMs(period, shares) < minGain * Math.max(...period.busyMs))
-  )
+  if (recent.some((period) => computeSavedMs(period, shares) < minGain * maxBy(period.busyMs)))
     return undefined;
   const savedFraction =
     sumBy(recent, (period) => computeSavedMs(period, shares) / period.ms) / quarters;
   if (savedFraction * remainingMs <= costMargin * costMs) return undefined;
-  return { before, shares, speeds: typical.map((time) => Math.min(...typical) / time) };
+  return { before, shares, speeds: typical.map((time) => minBy(typical) / time) };
 }

@@ -3,6 +3,7 @@
 //
 //   cancel_reason  filled in after the outcome: only rows of one class have it
 //   status         the label in other words: "left" where churned is "yes", "active" where it is "no"
+import { maxBy } from '../../base/lists.ts';
 import { quoteForShell } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
 import { msg, type Message } from '../../base/message.ts';
@@ -112,7 +113,7 @@ function* findFilledLate(arena: Arena, data: Samples): Steps<readonly FilledLate
   }
   return markers.flatMap(({ name, filled }) => {
     const count = sum(filled);
-    const topClass = filled.indexOf(Math.max(...filled));
+    const topClass = filled.indexOf(maxBy(filled));
     const labelRows = filled[topClass]!;
     const expected = count * (1 - all[topClass]! / rows);
     if (expected < othersMin || count - labelRows > errorsMax * expected) return [];
@@ -163,7 +164,7 @@ function* restatesLabel(
     if (wrong > contradictionsMax * data.rows) return false;
     yield;
   }
-  const expected = sum(rows) - Math.max(...rows);
+  const expected = sum(rows) - maxBy(rows);
   const hasAll = new Set(labels.values()).size === classes;
   return hasAll && expected >= othersMin && wrong <= contradictionsMax * expected;
 }

@@ -1,4 +1,5 @@
 // Times a training on simulated hosts: the job's real code on its real data.
+import { maxBy } from '../../base/lists.ts';
 import { defaultSendOptions } from '../../engine/runtime/plan.ts';
 import { awaitAllHosts } from '../../engine/simulator/job-hosts.ts';
 import {
@@ -68,7 +69,8 @@ export async function calibrate(calibration: Calibration): Promise<CalibrationRe
     // A simulated host parses on one thread, a real one on all.
     loadMs: loadMs / threads,
     computeMs: timer.elapsedMs - loadMs + runMs,
-    bytes: bytes + Math.max(...account.gatheredBytes.sent, ...account.gatheredBytes.received),
+    bytes:
+      bytes + Math.max(maxBy(account.gatheredBytes.sent), maxBy(account.gatheredBytes.received)),
     counts: account.counts,
     cut,
   };

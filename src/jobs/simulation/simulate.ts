@@ -2,6 +2,7 @@
 // runs; only the time of pushes and of the network is virtual. It may also predict real times: scaling/predict.ts.
 import { createHash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
+import { pushAll } from '../../base/lists.ts';
 import { createInlineLoader } from '../host/inline-host.ts';
 import { SystemError } from '../../base/errors.ts';
 import { createMemory } from '../../engine/memory/arena.ts';
@@ -274,7 +275,7 @@ export async function simulateJob(job: SimulateJob, hooks: JobHooks): Promise<Si
     const simulated = await simulatePolicy(simulation, policy, rows.length === 0);
     const row = createPolicyRow(policy, simulated);
     rows.push(row);
-    pushesMs.push(...simulated.run.pushesMs);
+    pushAll(pushesMs, simulated.run.pushesMs);
     const [virtual, real] = [row.seconds, (performance.now() - fromMs) / 1000];
     const text = `${virtual.toFixed(2)} virtual seconds (${real.toFixed(1)} real)`;
     hooks.onEvent({ kind: 'facts', text: `${formatPolicy(policy)}: ${text}` });

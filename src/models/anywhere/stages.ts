@@ -1,4 +1,5 @@
 // The predictions of gradient boosting after each round. Every row walks the trees once, and a stage adds its round's leaves.
+import { maxBy } from '../../base/lists.ts';
 import type { RowModel, SavedModel } from './row-model.ts';
 import { scoreModelOpener } from './samples.ts';
 import { createTensorLookup } from '../store/tensors.ts';
@@ -85,7 +86,7 @@ export function* iterateQuantileStages(
     ),
   );
   let columns: unknown[][] = [];
-  for (let round = Math.max(...members.map(({ trees }) => trees)); round > 0; round--) {
+  for (let round = maxBy(members, ({ trees }) => trees); round > 0; round--) {
     columns = levels.map((stages, i) => stages.next().value ?? columns[i]!);
     yield rows.map((_, row) =>
       orderQuantiles(

@@ -1,4 +1,5 @@
 // Topic models for single texts: a text is read like the first document of a file.
+import { maxBy } from '../../base/lists.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { createTensorLookup } from '../store/tensors.ts';
 import { formatLabelSet } from '../topics/medlda/predict-labels.ts';
@@ -93,7 +94,7 @@ export function openMedldaModel(saved: SavedModel): RowModel {
     predict(text) {
       const scores = score(read(text));
       if (facts.sets) return formatLabelSet(classes, scores);
-      return classes[scores.indexOf(Math.max(...scores))]!;
+      return classes[scores.indexOf(maxBy(scores))]!;
     },
     predictProba() {
       const rule = 'medlda has class scores, not probabilities';

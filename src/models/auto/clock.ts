@@ -1,5 +1,6 @@
 // The time budget of auto. Its decisions must be the same on all hosts, so the clock is read only after each trial, when
 // the hosts agree on it.
+import { maxBy, minBy } from '../../base/lists.ts';
 import { collective } from '../../base/collective.ts';
 import type { Session } from '../core/model.ts';
 
@@ -22,8 +23,8 @@ export async function startBudgetClock(
       const all = await collective(world, 'budget', (comm) =>
         comm.allGather({ left, trialSeconds }),
       );
-      clock.secondsLeft = Math.min(...all.map((each) => each.left));
-      return Math.max(...all.map((each) => each.trialSeconds));
+      clock.secondsLeft = minBy(all, (each) => each.left);
+      return maxBy(all, (each) => each.trialSeconds);
     },
   };
   await clock.agree(0);

@@ -40,7 +40,10 @@ const toWords = (values: readonly number[]) => new Int32Array(Float64Array.from(
 
 function readNames(read: ReadRow): readonly string[] {
   const codes = Array.from(read(namesTable, 0));
-  const text = String.fromCharCode(...codes.slice(0, codes.indexOf(0)));
+  const text = codes
+    .slice(0, codes.indexOf(0))
+    .map((code) => String.fromCharCode(code))
+    .join('');
   return text === '' ? [] : (JSON.parse(text) as string[]);
 }
 

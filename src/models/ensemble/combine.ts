@@ -1,5 +1,5 @@
 // Combines the outputs of an ensemble's members for one row. Batches and single rows share this code.
-import { lowerBound, maxBy, sumBy } from '../../base/lists.ts';
+import { lowerBound, maxBy, minBy, sumBy } from '../../base/lists.ts';
 import { createOutputReader, toBoundedLog, type RowOutput } from './outputs.ts';
 import {
   listMemberClasses,
@@ -56,7 +56,7 @@ function createFinalReader({ members, classes }: EnsembleFacts): Combine {
     return {
       value: readValue(output)[0]!,
       probabilities: probabilities && places.map((k) => probabilities[k] ?? 0),
-      scores: scores && places.map((k) => scores[k] ?? Math.min(...Array.from(scores))),
+      scores: scores && places.map((k) => scores[k] ?? minBy(Array.from(scores))),
     };
   };
 }

@@ -1,4 +1,5 @@
 // The outputs of a member for one row, and the columns that they become for a stacked member.
+import { minBy } from '../../base/lists.ts';
 import type { Predictions } from '../core/predict/predictions.ts';
 import {
   listMemberClasses,
@@ -40,9 +41,7 @@ export function createOutputReader(
   return ({ probabilities, scores }) => {
     const values = kind === 'scores' ? scores! : probabilities!;
     // A class that the member lacks is at most as likely as any other.
-    const all = places.map(
-      (k) => values[k] ?? (kind === 'scores' ? Math.min(...Array.from(values)) : 0),
-    );
+    const all = places.map((k) => values[k] ?? (kind === 'scores' ? minBy(Array.from(values)) : 0));
     const columns = kind === 'log-odds' ? all.map((p) => toBoundedLog(p, minProbability)) : all;
     if (columns.length !== 2) return columns;
     return [kind === 'probabilities' ? columns[1]! : columns[1]! - columns[0]!];

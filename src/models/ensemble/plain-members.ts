@@ -1,4 +1,5 @@
 // The members that have no model in the registry: steps of a pipeline, and a baseline. Their facts are their whole state.
+import { maxBy } from '../../base/lists.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 import type { AnyFacts } from '../core/model/facts.ts';
 import type { RowOutput } from './outputs.ts';
@@ -36,7 +37,7 @@ export const plainMembers: Readonly<Record<string, PlainMember>> = {
   },
   'dummy-classifier'(facts) {
     const probabilities = facts['probabilities'] as readonly number[];
-    const value = probabilities.indexOf(Math.max(...probabilities));
+    const value = probabilities.indexOf(maxBy(probabilities));
     return () => ({ value, probabilities });
   },
 };

@@ -1,5 +1,6 @@
 // Partial dependence: the mean score of a sample of rows when one column is set to a fixed value and the others are
 // left unchanged (Friedman 2001, section 8.2).
+import { pushAll } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
@@ -163,7 +164,10 @@ export async function createPartialDependence(
       for (let i = 0; i < grid.length; i += batchSize) {
         const batch = grid.slice(i, i + batchSize);
         const scores = await computeMeans(field, batch);
-        points.push(...batch.map(({ cells: _, ...point }, j) => ({ ...point, score: scores[j]! })));
+        pushAll(
+          points,
+          batch.map(({ cells: _, ...point }, j) => ({ ...point, score: scores[j]! })),
+        );
       }
       const isOrdered = feature?.kind !== 'category' && feature?.kind !== 'code';
       return isOrdered ? points : points.sort((a, b) => a.score - b.score);

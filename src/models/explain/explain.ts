@@ -1,6 +1,7 @@
 // Explains a model: the most important columns, their effects on the score, and the reasons for the prediction of a
 // row. Linear models and trees have their own explainers. Other models are explained by predicting perturbed rows.
 import { dirname, resolve } from 'node:path';
+import { concatLists } from '../../base/lists.ts';
 import { throwConfigError, SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
@@ -282,7 +283,7 @@ export async function computeShapValues(
     features: listShapFeatures(explainer),
     scale: explainer.unit,
     baseValue: parts[0]!.baseValue,
-    values: ([] as Float64Array[]).concat(...parts.map(({ values }) => values)),
+    values: concatLists(parts.map(({ values }) => values)),
   };
 }
 

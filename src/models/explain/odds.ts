@@ -4,11 +4,12 @@
 //
 // The score of another class i also affects these log odds. Its weight is q_i, the softmax probability of i among the
 // classes other than k.
+import { maxBy } from '../../base/lists.ts';
 
 /** Returns ln q_i for each class other than `classIndex`, and the log odds for that class itself. */
 function subtractLogSumOfOthers(scores: readonly number[], classIndex: number): readonly number[] {
   const others = scores.filter((_, k) => k !== classIndex);
-  const max = Math.max(...others);
+  const max = maxBy(others);
   const logSum = max + Math.log(others.reduce((sum, z) => sum + Math.exp(z - max), 0));
   return scores.map((z) => z - logSum);
 }

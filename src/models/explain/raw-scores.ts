@@ -1,5 +1,5 @@
 // The scores behind a prediction, for one loaded row: a classifier's margins, the leaves of trees, and the distances to cluster centers.
-import { copyFloats, copyIndices, upTo } from '../../base/lists.ts';
+import { copyFloats, copyIndices, maxBy, upTo } from '../../base/lists.ts';
 import type { SampleRow } from '../../engine/dataset/rows/samples.ts';
 import type { SampleFacts } from '../core/model/facts.ts';
 import { createSparseSummer, isMostlyZero, type EncodedRow } from '../core/predict/sparse-row.ts';
@@ -91,7 +91,7 @@ export async function computeNetMargins(session: Session, trained: TrainedModel,
 /** The logarithms of the probabilities, from a score for each class. `calibration`: the map of an SVM; empty for other models. */
 export function toLogProbabilities(scores: readonly number[], calibration: Float32Array): number[] {
   const logits = calibration.length > 0 ? calibrateScores(scores, calibration) : scores;
-  const max = Math.max(...logits);
+  const max = maxBy(logits);
   const best = logits.indexOf(max);
   // Without the 1 of the best class, the sum keeps its digits in a confident row.
   const others = logits.reduce((sum, x, k) => (k === best ? sum : sum + Math.exp(x - max)), 0);

@@ -1,4 +1,5 @@
 // Describes a tree as nested rules, in the names and units of the training data.
+import { maxBy } from '../../base/lists.ts';
 import { throwConfigError } from '../../base/errors.ts';
 import { formatDay } from '../../base/format-day.ts';
 import { printable } from '../../base/printable.ts';
@@ -89,9 +90,7 @@ function describeLeaf(tree: TreeView, node: number, facts: Facts, decimals?: num
   }
   const { classes, operatingPoint: point } = facts;
   const shares = readShares(votes, classes.length);
-  const k = point
-    ? applyThreshold(classes, shares, point)[0]!
-    : shares.indexOf(Math.max(...shares));
+  const k = point ? applyThreshold(classes, shares, point)[0]! : shares.indexOf(maxBy(shares));
   return `class: ${classes[k]} (${Number((100 * shares[k]!).toFixed(1))}%)`;
 }
 

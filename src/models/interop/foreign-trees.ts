@@ -2,7 +2,7 @@
 // and parse non-standard JSON numbers.
 import { floatBits, floorToFloat } from '../../base/floats.ts';
 import { SystemError } from '../../base/errors.ts';
-import { groupBy, lowerBound, upTo } from '../../base/lists.ts';
+import { groupBy, lowerBound, pushAll, upTo } from '../../base/lists.ts';
 import { computeCuts } from '../../data/cells/thresholds.ts';
 import { trimInvisible } from '../../data/cells/to-ascii.ts';
 import { formatPlainCell } from '../../data/convert/tables/cells.ts';
@@ -108,7 +108,7 @@ export function collectTrees<Node>(
       const value = isSet ? words.length - lists : floatBits(floorToFloat(left));
       nodes.push(column, value, list.length, flags);
       if (isSet) for (const word of encodeBitSet(left)) words.push(word);
-      list.push(...children);
+      pushAll(list, children);
     }
     starts.push(nodes.length / 4, words.length);
   }

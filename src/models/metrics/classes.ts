@@ -6,6 +6,7 @@
 // With sample weights, counts and means are weighted.
 // The definitions are scikit-learn's. A class that the training data lacks counts like any other: the model never
 // predicts it, and gives it probability 0. The report lists such classes after the model's.
+import { pushAll } from '../../base/lists.ts';
 import { singleHostPeers, type Peers } from '../splits/peers.ts';
 import { reduceSums } from './reduce-sums.ts';
 import { isFloat64Array } from '../../base/built-ins.ts';
@@ -219,7 +220,7 @@ function* rankAllClasses(peers: Peers, scored: ScoredRows, rows: number): Steps<
     const batch = [];
     for (let k = first; k < Math.min(length, first + step); k++)
       batch.push((yield* splitScores(scored, k))!);
-    rankings.push(...(yield* rankClasses(peers, batch)));
+    pushAll(rankings, yield* rankClasses(peers, batch));
   }
   return rankings;
 }

@@ -6,7 +6,7 @@
 //   count the first digits ─▶ find the bucket of the wanted rank ─▶ sort that bucket or, if it is large, repeat
 //                                                                   with the next digit
 import { singleHostPeers, type Peers } from '../splits/peers.ts';
-import { lowerBound } from '../../base/lists.ts';
+import { lowerBound, pushAll } from '../../base/lists.ts';
 import { reduceSum } from './reduce-sums.ts';
 import { sortScoreLists } from './sort-lists.ts';
 import { forEachRange, type Steps, cellCost } from '../../base/steps.ts';
@@ -103,12 +103,15 @@ function* select(
     const within = inBucket.map((rank) => rank - first);
     const longer = [...prefix, digit];
     if (count > sortedMax && longer.length < digits) {
-      selected.push(...(yield* select(rows, getValue, within, longer)));
+      pushAll(selected, yield* select(rows, getValue, within, longer));
     } else {
       // Once the prefix has all digits, the numbers in the bucket are equal, so only one is read.
       const areEqual = longer.length === digits;
       const values = yield* sortBucket(rows, getValue, longer, areEqual ? 1 : count);
-      selected.push(...within.map((rank) => values[areEqual ? 0 : rank]!));
+      pushAll(
+        selected,
+        within.map((rank) => values[areEqual ? 0 : rank]!),
+      );
     }
   }
   return selected;

@@ -4,7 +4,7 @@
 //   log loss, Brier score, errors       a sum over the rows
 //   accuracy, balanced accuracy, F1     counts of each class: its rows, its predictions, and the correct ones
 //   AUC, average precision              histograms of each class's log odds; rows in the same bin count as tied
-import { sumBy, upTo } from '../../base/lists.ts';
+import { maxBy, minBy, sumBy, upTo } from '../../base/lists.ts';
 import { runToCompletion } from '../../base/steps.ts';
 import { averageClassMetrics, computeRates, computeRowLogLoss, meanOfDefined } from './classes.ts';
 import { integrateThresholds, type ThresholdStep } from './ranking.ts';
@@ -30,8 +30,8 @@ export type MergeableMetric = {
 export const mergeTotals = (all: readonly Totals[]): Totals => ({
   rows: sumBy(all, ({ rows }) => rows),
   sum: sumBy(all, ({ sum }) => sum),
-  low: Math.min(...all.map(({ low }) => low)),
-  high: Math.max(...all.map(({ high }) => high)),
+  low: minBy(all, ({ low }) => low),
+  high: maxBy(all, ({ high }) => high),
 });
 
 type RowTerm = (label: number, scores: Float64Array) => number;

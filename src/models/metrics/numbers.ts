@@ -1,6 +1,7 @@
 // Evaluates predicted numbers.
 //
 //   rmse   √(mean of the squared errors)      r2   1 − Σ squared errors / Σ squared distances from the mean
+import { minBy } from '../../base/lists.ts';
 import type { Peers } from '../splits/peers.ts';
 import { reduceSums } from './reduce-sums.ts';
 import { isFloat32Array } from '../../base/built-ins.ts';
@@ -88,7 +89,7 @@ function* computeDeciles(
   const hosts = yield* peers.gather(starts);
   return (yield* reduceSums(peers, deciles)).map(({ rows, weight, sum, absolute }, part) => {
     return {
-      from: Math.min(...hosts.map((host) => host[part]!)),
+      from: minBy(hosts, (host) => host[part]!),
       to: ends[part]!,
       rows,
       meanError: sum / (weight || 1),

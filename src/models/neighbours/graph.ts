@@ -1,5 +1,6 @@
 // The k-nearest-neighbour graph of a data set, for the models that are built on one. It depends on the rows and the
 // seed alone, not on threads or hosts: every host has all rows and the whole index, and the hosts divide the searches.
+import { maxBy } from '../../base/lists.ts';
 import { collective } from '../../base/collective.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, type Steps } from '../../base/steps.ts';
@@ -88,7 +89,7 @@ function fillOwnLists(session: Session, points: PointModel, { data, lists }: Sea
   const { first, last } = shares[world.rank]!;
   const share = { ...data, rows: last - first, blocks: sliceSamples(arena, data, { first, last }) };
   const rowBytes = 4 * lists.k;
-  const maxRows = Math.max(...shares.map((rows) => rows.last - rows.first));
+  const maxRows = maxBy(shares, (rows) => rows.last - rows.first);
   return collective(world, 'neighbour lists', async (comm) => {
     if (share.rows > 0) await fillLists(session, points, { data: share, lists, firstPoint: first });
     for (const at of world.size > 1 ? [lists.distances, lists.indices] : []) {

@@ -1,5 +1,5 @@
 // Predicts rows by the votes of their neighbours: with the kernels, or one by one where float32 cannot rank the points.
-import { upTo } from '../../base/lists.ts';
+import { maxBy, upTo } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { takeSamples } from '../core/holdout/subset.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
@@ -28,7 +28,7 @@ async function predictBySweep(
   await mapExactRows(session, data, (x) => {
     const [scores, row] = [predictRow(x), rows[done++]!];
     if (trained.facts.classes.length === 0) return void (into.numbers[row] = scores[0]!);
-    into.classes[row] = scores.indexOf(Math.max(...scores));
+    into.classes[row] = scores.indexOf(maxBy(scores));
     into.probabilities.set(scores.map(Math.exp), row * scores.length);
   });
 }

@@ -1,4 +1,5 @@
 // Leave-one-out predictions of training rows, which choose the scales and the number of neighbours.
+import { minBy } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { metricsFromSums } from '../core/evaluate/scoring.ts';
 import { holdOutCounts } from '../core/holdout/divide-counts.ts';
@@ -141,7 +142,7 @@ export async function chooseScaling(
     candidates: () => [true, listMeasuredColumns(data).length < data.columns && 'jointly'],
     async score(own, standardize) {
       const scores = await evaluateOnSample(own, data, { ...choices, standardize });
-      return { loss: Math.min(...scores.map(getLoss)) };
+      return { loss: minBy(scores.map(getLoss)) };
     },
   });
   return best!.candidate;

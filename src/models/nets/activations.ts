@@ -1,4 +1,5 @@
 // Memory layout of the activations of the rows that pass through a network.
+import { maxBy } from '../../base/lists.ts';
 import { paddedRowBytes, sampleBytes, type Layer, type Net } from './network.ts';
 import { align } from '../../engine/memory/address.ts';
 
@@ -36,7 +37,7 @@ const maxChunkBytes = 2 ** 20;
 /** Number of rows that pass through a network at once, at most `count`. */
 export function rowsPerChunk(net: Net, count: number): number {
   if (net.layers.every(({ window }) => window === undefined)) return count;
-  const widest = Math.max(...net.layers.map((_, l) => sampleBytes(net, l)));
+  const widest = maxBy(net.layers.map((_, l) => sampleBytes(net, l)));
   return Math.min(count, Math.max(1, Math.floor(maxChunkBytes / widest)));
 }
 

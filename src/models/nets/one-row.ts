@@ -1,4 +1,5 @@
 // Evaluates a network for one row in the caller's thread; src/models/nets/pass.ts does the same for many rows.
+import { maxBy } from '../../base/lists.ts';
 import { lastItem } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { createSparseSummer, type EncodedRow } from '../core/predict/sparse-row.ts';
@@ -90,7 +91,7 @@ function computeSums(layer: Layer, x: Values, parameters: LayerWeights): Float64
       const values: number[] = [];
       forEachWindowPixel(layer, pixel, (_, at) => values.push(x[at + k]!));
       const sum = values.reduce((total, value) => total + value, 0);
-      sums[to + k] = kind === 'max' ? Math.max(...values) : sum / values.length;
+      sums[to + k] = kind === 'max' ? maxBy(values) : sum / values.length;
     }
   }
   return sums;

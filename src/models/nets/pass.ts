@@ -4,6 +4,7 @@
 //   z ← sums     normalized over the rows of a group     + a of another layer     a ← φ(z + b), with dropout
 //
 // In the backward pass, z is overwritten with the gradients with respect to z.
+import { maxBy } from '../../base/lists.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { SPARSE_GEMM_WORK_BYTES } from '../../engine/memory/bindings/linalg/gemm-sparse.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
@@ -98,9 +99,9 @@ export function allocateWorkspace(net: Net, rows: number, { allocate, numbers }:
   const { layers } = net;
   const bytes = layers.map((_, l) => (defersActivation(net, l) ? 0 : rows * sampleBytes(net, l)));
   // Layers that feed only the next layer share one gradient buffer: each gradient is consumed before the next is made.
-  const common = allocate(Math.max(0, ...bytes.filter((_, l) => feedsOnlyNext(net, l))));
+  const common = allocate(Math.max(0, maxBy(bytes.filter((_, l) => feedsOnlyNext(net, l)))));
   return {
-    work: allocate(Math.max(...layers.map(countWorkBytes))),
+    work: allocate(maxBy(layers.map(countWorkBytes))),
     windows: layers.map(({ window, units }) => (window ? numbers(windowRecord(window, units)) : 0)),
     gradients: bytes.map((size, l) => {
       if (l === layers.length - 1) return 0;

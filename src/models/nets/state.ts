@@ -1,4 +1,5 @@
 // State that the clocks of a training share: options, private memory of a thread, and addresses in its host's memory.
+import { maxBy } from '../../base/lists.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { createPrng } from '../../base/prng.ts';
@@ -213,11 +214,10 @@ export function createTrainState(ctx: Context<NetOptions>) {
       inPlace ? allocator.allocate(rowsPerUpdate(layer) * layer.rowBytes) : 0,
     ),
     winogradGradient: arena.allocate(
-      Math.max(
+      maxBy(
+        net.layers,
+        ({ kind, inputs, rowBytes }) => (kind === 'winograd' ? inputs * rowBytes : 0),
         16,
-        ...net.layers.map(({ kind, inputs, rowBytes }) =>
-          kind === 'winograd' ? inputs * rowBytes : 0,
-        ),
       ),
     ),
     /** Memory for evaluated rows; if rows are in a file, also for their row index and weights. */

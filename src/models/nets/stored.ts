@@ -2,6 +2,7 @@
 // Batch normalization is folded into the weights; its moments are saved for trainings that continue from the model.
 //
 //   means, scales [features]     weights1 [inputs, units], bias1 [units], moments1 [2, units]     weights2, …
+import { minBy } from '../../base/lists.ts';
 import type { ImageShape } from '../../engine/dataset/dataset.ts';
 import type { StateRules } from '../store/stored-rules.ts';
 import { buildNet } from './build.ts';
@@ -42,7 +43,7 @@ type Shape = Pick<
 
 /** Index of the narrowest hidden layer, whose outputs are the code of an autoencoder. */
 export const codeLayer = ({ hiddenLayerSizes }: Pick<NetFacts, 'hiddenLayerSizes'>): number =>
-  hiddenLayerSizes.indexOf(Math.min(...hiddenLayerSizes));
+  hiddenLayerSizes.indexOf(minBy(hiddenLayerSizes));
 
 /** Builds the network of a model; by default in the form in which it is saved. */
 export function netFromFacts(

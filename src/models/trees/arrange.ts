@@ -1,7 +1,7 @@
 // Arranges the rows on which boosting trains, or a ranking is evaluated: validation rows after the training rows, and
 // each group contiguous. Every host then has the rows of its partitions, which are those of a single host.
 import { collective } from '../../base/collective.ts';
-import { sumBy, upTo } from '../../base/lists.ts';
+import { maxBy, sumBy, upTo } from '../../base/lists.ts';
 import { hostPartitionRange } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { findGroupLimit, joinValidation, keepKnownLabels } from '../core/holdout/holdout.ts';
@@ -64,7 +64,7 @@ export async function arrangeRows(
     return joinValidation(arena, train, {
       validation,
       validationFraction,
-      groupLimit: limits && Math.max(...limits),
+      groupLimit: limits && maxBy(limits),
     });
   });
   const cuts = upTo(partitions + 1).map((p) => partitionRows(data.rows, partitions, p).first);

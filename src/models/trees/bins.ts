@@ -6,7 +6,7 @@
 //
 // The raw rows may be spilled to a file: trees need only the bins and labels, which stay in memory. Rows that are
 // mostly zeros are stored as lists of their nonzero entries: assembly/trees/sparse.ts.
-import { sumBy } from '../../base/lists.ts';
+import { maxBy, sumBy } from '../../base/lists.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { align } from '../../engine/memory/address.ts';
@@ -202,7 +202,7 @@ export async function binRows(session: Session, data: Samples, binOptions: BinOp
   const result = await start({ ...session, checkpointer: undefined }, treesBins, request);
   // Frees the sample of the cuts, and the workers' copies of its columns.
   const ends = Object.values(result.buffers).map((view) => view.byteOffset + view.byteLength);
-  session.host.arena.release(align(Math.max(...ends), 16));
+  session.host.arena.release(align(maxBy(ends), 16));
   const at = toAddresses(result.buffers);
   return {
     bins: at.bins,

@@ -9,7 +9,7 @@ import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import { filterRows, filterRowsInSteps } from '../splits/attributes.ts';
 import type { Session } from '../core/model.ts';
 import { partitionRows } from '../core/parallel/rows.ts';
-import { lowerBound, sumBy } from '../../base/lists.ts';
+import { lowerBound, maxBy, sumBy } from '../../base/lists.ts';
 import { shiftSeed } from '../../base/mix.ts';
 import { rankWorkBytes } from '../../engine/memory/bindings/trees/rank.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
@@ -85,7 +85,7 @@ export async function sortByGroup(
   return collective(world, 'groups', async (comm) => {
     checkGrades(host.arena, data);
     const { ids, sizes, indices } = await runCooperatively(countGroupRows(groups), undefined);
-    const count = Math.max(...(await comm.allGather((ids.at(-1) ?? -1) + 1)));
+    const count = maxBy(await comm.allGather((ids.at(-1) ?? -1) + 1));
     const owners = world.threads.map((_, rank) => splitRange(count, world.size, rank));
     const sendToOwners = (values: Int32Array) =>
       exchangeIntegers(

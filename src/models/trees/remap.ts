@@ -1,5 +1,6 @@
 // Adapts saved trees to the extended columns of a warm start. Splits follow their columns, and a new category goes
 // where unknown categories went: with the missing values, or with their own code.
+import { pushAll } from '../../base/lists.ts';
 import { pairFeatures, type Schema } from '../../engine/dataset/schema.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
@@ -77,7 +78,7 @@ function remapEnsemble(
       if (set.length > setWords) {
         nodes[at + 1] = newWords.length - newList;
         nodes[at + 3] = (flags & nodeFlags.missingLeft) | nodeFlags.category | nodeFlags.sized;
-        newWords.push(set.length, ...set);
+        pushAll(newWords, [set.length, ...set]);
         continue;
       }
       if ((flags & ~nodeFlags.missingLeft) !== nodeFlags.category) {

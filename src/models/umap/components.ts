@@ -1,5 +1,5 @@
 // The connected components of UMAP's graph, and the part of the initial embedding that each gets.
-import { sumBy } from '../../base/lists.ts';
+import { maxBy, sumBy } from '../../base/lists.ts';
 import { type Steps } from '../../base/steps.ts';
 import { sortListInSteps } from '../../base/sort-in-steps.ts';
 import { allocateCleared } from '../../engine/memory/arena.ts';
@@ -51,7 +51,7 @@ export type Region = Box & { readonly rows: Int32Array };
 export function* divideBox(box: Box, components: readonly Component[]): Steps<Region[]> {
   if (components.length === 1) return [{ ...box, rows: components[0]!.rows }];
   const { corner, sides } = box;
-  const axis = sides.indexOf(Math.max(...sides));
+  const axis = sides.indexOf(maxBy(sides));
   const sorted = yield* sortListInSteps(components, (p, q) => p.centre[axis]! - q.centre[axis]!);
   const total = countRows(sorted);
   let [cut, below] = [1, sorted[0]!.rows.length];

@@ -4,6 +4,7 @@
 //   mlr  ━━━━━━━━━━━━━━━━━━━━━─────────  epoch 35/50  4.2 s, 1.8 s left
 //   loss 0.1834  █▇▅▄▃▃▂▂▂▁▁▁  8.3 epochs/s
 //   staleness 0.45 of 1  host 1 is a straggler: host 0 waits for it 61% of the time
+import { maxBy, minBy } from '../../base/lists.ts';
 import { printable } from '../../base/printable.ts';
 import type { LogLine } from './log-line.ts';
 import { estimateSecondsLeft, computeRate, readProgress } from './reading/pace.ts';
@@ -81,7 +82,7 @@ export function sparkline(values: readonly number[], width: number): string {
   const shown = Array.from({ length: cells }, (_, i) => {
     return heights[Math.round((i * (heights.length - 1)) / Math.max(1, cells - 1))]!;
   });
-  const [low, high] = [Math.min(...shown), Math.max(...shown)];
+  const [low, high] = [minBy(shown), maxBy(shown)];
   const levels = '▁▂▃▄▅▆▇█';
   return shown
     .map((height) => levels[high > low ? Math.round((7 * (height - low)) / (high - low)) : 0])

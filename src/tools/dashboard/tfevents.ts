@@ -6,6 +6,7 @@
 //   Summary = 1: Value, repeated     Value = 1: tag  2: number (float)
 //
 // https://github.com/tensorflow/tensorboard/blob/master/tensorboard/compat/proto/event.proto
+import { minBy } from '../../base/lists.ts';
 import { encodeMessage, type Fields } from '../../models/interop/onnx/protobuf.ts';
 import type { HostStatus } from '../../engine/program/events.ts';
 import type { LogLine } from './log-line.ts';
@@ -91,7 +92,7 @@ export class EventRecords {
       }
       case 'status': {
         if (line.workers.length === 0) return [];
-        const clock = Math.min(...line.workers.map((worker) => worker.clock));
+        const clock = minBy(line.workers, (worker) => worker.clock);
         return this.#record(line.at, clock, statusScalars(line));
       }
       case 'end': {

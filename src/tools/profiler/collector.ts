@@ -4,6 +4,7 @@
 //   hosts ── ThreadProfile × threads ──▶ launcher ──▶ collector ──▶ DIR/index.html, .cpuprofile, …
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { maxBy, minBy } from '../../base/lists.ts';
 import { toWriteError } from '../../base/files/failure.ts';
 import { makeFolder } from '../../base/files/atomic-file.ts';
 import { isOwnResult } from '../../base/files/own-signatures.ts';
@@ -78,8 +79,8 @@ function buildProfile(
   hosts: number,
   machine: MachineLimits,
 ): Profile {
-  const began = Math.min(...threads.map(({ beganMs }) => beganMs));
-  const ended = Math.max(...threads.map(({ endedMs }) => endedMs));
+  const began = minBy(threads, ({ beganMs }) => beganMs);
+  const ended = maxBy(threads, ({ endedMs }) => endedMs);
   return {
     seconds: (ended - began) / 1000,
     hosts,

@@ -1,4 +1,5 @@
 // Formats kernel measurements as text and tables.
+import { maxBy } from '../../base/lists.ts';
 import type { Work } from '../../engine/wasm/trace-analysis.ts';
 import type { Cause, Limit } from './roofline.ts';
 
@@ -15,7 +16,7 @@ export const formatDataSize = (bytes: number): string =>
 
 /** Formats rows as a table. The last `textColumns` columns are aligned left, all others right. */
 export function formatColumns(rows: readonly (readonly string[])[], textColumns: number): string {
-  const widths = rows[0]!.map((_, i) => Math.max(...rows.map((row) => row[i]!.length)));
+  const widths = rows[0]!.map((_, i) => maxBy(rows, (row) => row[i]!.length));
   const lines = rows.map((row) => {
     const cells = row.map((cell, i) =>
       i >= row.length - textColumns ? cell.padEnd(widths[i]!) : cell.padStart(widths[i]!),

@@ -5,6 +5,7 @@
 //   thread 1   link │             │ read … copy
 //
 // Each rate is taken from the fastest of several rounds, because disturbances only make rounds slower.
+import { maxBy, minBy } from '../../base/lists.ts';
 import { createMemory } from '../../engine/memory/arena.ts';
 import { lineBytes, createProbes, type Probes } from './probes.ts';
 import type { MachineLimits, Rates } from './rates.ts';
@@ -122,11 +123,11 @@ function bestRate(probe: Probe, threads: readonly Runs[]): number | undefined {
   if (!threads.every((runs) => runs.has(probe))) return undefined;
   const rates = Array.from({ length: rounds }, (_, round) => {
     const spans = threads.map((runs) => runs.get(probe)![round]!);
-    const began = Math.min(...spans.map((span) => span.began));
-    const ended = Math.max(...spans.map((span) => span.ended));
+    const began = minBy(spans, (span) => span.began);
+    const ended = maxBy(spans, (span) => span.ended);
     return (spans.reduce((sum, { amount }) => sum + amount, 0) / (ended - began)) * 1e9;
   });
-  return Math.max(...rates);
+  return maxBy(rates);
 }
 
 function computeRates(threads: readonly Runs[]): Rates {

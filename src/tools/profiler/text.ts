@@ -1,4 +1,5 @@
 // Prints a profile as text: where the time went, and the kernels compared with the limits of the machine. Pure.
+import { maxBy } from '../../base/lists.ts';
 import { formatBytes, formatSeconds, formatTable } from '../../base/format.ts';
 import { formatCount } from '../../models/metrics/format.ts';
 import type { KernelRow } from './kernel-rows.ts';
@@ -38,9 +39,9 @@ function timeNames(columns: readonly TimeColumn[]): readonly string[] {
   const sizes = (name: string) => columns.map((column) => timeShare(column, name));
   const bySize = (a: string, b: string) => {
     const [first, second] = [sizes(a), sizes(b)];
-    return second[0]! - first[0]! || Math.max(...second) - Math.max(...first);
+    return second[0]! - first[0]! || maxBy(second) - maxBy(first);
   };
-  return [...all].filter((name) => Math.max(...sizes(name)) >= minShare).sort(bySize);
+  return [...all].filter((name) => maxBy(sizes(name)) >= minShare).sort(bySize);
 }
 
 function timeShare({ ms, rows }: TimeColumn, name: string): number {

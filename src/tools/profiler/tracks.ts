@@ -3,6 +3,7 @@
 //   tree     0 all ── 1 push ── 2 mlr_gradient      equal stacks share a node across threads
 //                  └─ 3 idle
 //   track    rank 0, worker 1: node 2 for 5100 µs, node 3 for 200 µs, …
+import { minBy } from '../../base/lists.ts';
 import type {
   Frame,
   Samples,
@@ -120,7 +121,7 @@ export function resolveSources(
 
 export function buildTracks(threads: readonly RankProfile[], hosts: number): Tracks {
   const tree = new Tree();
-  const firstMs = Math.min(...threads.map(({ beganMs }) => beganMs));
+  const firstMs = minBy(threads, ({ beganMs }) => beganMs);
   const lanes = sortThreads(threads).map((thread): Track => {
     const nodeIds = tree.merge(thread.samples);
     const runs = [...toInt32Array(thread.samples.runs)].map((value, i) =>

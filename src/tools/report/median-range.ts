@@ -1,4 +1,5 @@
 // Combines the results of several seeds: their median and range.
+import { minBy } from '../../base/lists.ts';
 import { lastItem } from '../../base/assert.ts';
 
 export type MedianRange = { readonly low: number; readonly middle: number; readonly high: number };
@@ -58,7 +59,7 @@ export function combineCurves(
       return { x, low: 10 ** low, middle: 10 ** middle, high: 10 ** high };
     });
   }
-  const first = Math.min(...curves.map((curve) => curve[0]!.x));
+  const first = minBy(curves, (curve) => curve[0]!.x);
   const last = medianRange(curves.map((curve) => curve.at(-1)!.x)).middle;
   return Array.from({ length: resampleSteps + 1 }, (_, i) => {
     const x = first + ((last - first) * i) / resampleSteps;

@@ -1,4 +1,5 @@
 // CalibratedClassifierCV: maps a classifier's scores to probabilities, by curves that are fitted to held-out rows.
+import { pushAll } from '../../../base/lists.ts';
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import {
@@ -116,8 +117,7 @@ async function calibrate(
   const { folds, isPooled } = await planCurves(training, targets, ensemble);
   const calibrated = isPooled ? await calibrateOn(member.model, folds) : [];
   if (!isPooled)
-    for await (const fold of folds)
-      calibrated.push(...(await calibrateOn(fold.models[0]!, [fold])));
+    for await (const fold of folds) pushAll(calibrated, await calibrateOn(fold.models[0]!, [fold]));
   if (calibrated.length === 0) throwNoRows();
   return { combiner: 'mean', members: calibrated };
 }

@@ -1,4 +1,5 @@
 // The rows of a stack's final estimator with `passthrough`: the columns of the data, followed by the members' outputs.
+import { pushAll } from '../../../base/lists.ts';
 import { cellCost, forEachInSteps, mapInSteps, type Steps } from '../../../base/steps.ts';
 import { toRecord } from '../../../data/cells/records.ts';
 import { listRecords } from '../inputs/dense-rows.ts';
@@ -16,7 +17,7 @@ function* appendToSparse(X: SparseMatrix, outputs: readonly number[][]): Steps<S
       value.push(X.value[entry]!);
     }
     for (let j = 0; j < width; j++) index.push(X.columns + j);
-    value.push(...outputs[row]!);
+    pushAll(value, outputs[row]!);
     rowStart.push(index.length);
   });
   return { columns: X.columns + width, rowStart, index, value };

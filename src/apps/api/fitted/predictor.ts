@@ -13,7 +13,7 @@ import { createPointModels } from '../../../models/anywhere/point-models.ts';
 import { scanDensePoints } from '#node/models/core/predict/scan-points';
 import { storeDenseRow } from '../../../models/explain/sample.ts';
 import { assert } from '../../../base/assert.ts';
-import { formatTruncatedList, sumBy } from '../../../base/lists.ts';
+import { concatLists, formatTruncatedList, sumBy } from '../../../base/lists.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import type { Labelling, Samples, ColumnOffset } from '../../../engine/dataset/dataset.ts';
 import { predictsDates, type Schema } from '../../../engine/dataset/schema.ts';
@@ -261,7 +261,7 @@ export class Predictor<P> {
         if (parts.length === 1) checkResultSize(parts[0]![0], data.rows);
         parts.push(await compute(session, trained, part));
       }
-      return parts.length === 1 ? parts[0]! : ([] as T[]).concat(...parts);
+      return parts.length === 1 ? parts[0]! : concatLists(parts);
     };
     return this.#withInput(
       { X, values: findOffsets(X, this.fitted, checks) },

@@ -1,4 +1,5 @@
 // How many fits of an estimator a call may run side by side, and how many threads they share.
+import { maxBy, minBy } from '../../../base/lists.ts';
 import { limits } from '../../../base/limits.ts';
 import { checkThreads, defaultThreads, limitThreadsByMemory } from '../../../base/threads.ts';
 import { planLanes } from '../../../models/search/tune.ts';
@@ -50,16 +51,16 @@ function countThreads(estimators: readonly object[]): number {
   const counts = estimators.map((estimator) => {
     const jobs = (readOption(estimator, 'nJobs') as number[]).map((count) => toThreadCount(count)!);
     const own = [...(readOption(estimator, 'threads') as number[]), ...jobs].map(checkThreads);
-    return own.length > 0 ? Math.max(...own) : countThreads(listInner(estimator));
+    return own.length > 0 ? maxBy(own) : countThreads(listInner(estimator));
   });
-  return counts.length > 0 ? Math.max(...counts) : defaultThreads();
+  return counts.length > 0 ? maxBy(counts) : defaultThreads();
 }
 
 /** For `count` fits of the estimators to rows like `X`. A user's estimator runs alone: it may not be safe to fit twice at once. */
 export function planFits(estimators: readonly object[], X: Data, count: number, call: Call) {
   const known = estimators.filter((estimator) => estimatorInfos.has(estimator));
   const memoryLimits = known.flatMap((estimator) => readNested(estimator, 'memory'));
-  const memory = Math.min(...memoryLimits.filter((bytes) => typeof bytes === 'number'));
+  const memory = minBy(memoryLimits.filter((bytes) => typeof bytes === 'number'));
   const threads = Math.min(
     limitThreadsByMemory(call.threads ?? countThreads(known), memory),
     findThreadShare(call.signal)?.threads ?? Infinity,

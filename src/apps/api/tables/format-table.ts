@@ -1,5 +1,5 @@
 // A `DataTable` as `console.log` shows it: the first and last rows and columns, with their types.
-import { upTo } from '../../../base/lists.ts';
+import { maxBy, upTo } from '../../../base/lists.ts';
 import { formatPlainCell, type Cell } from '../../../data/convert/tables/cells.ts';
 import type { DataTable } from './data-table.ts';
 
@@ -32,7 +32,7 @@ export function formatTable(table: DataTable): string {
       row < 0 ? formatRow('…', () => '…') : formatRow(String(row), (name) => shown.row(row)[name]),
     ),
   ];
-  const widths = lines[0]!.map((_, i) => Math.max(...lines.map((cells) => cells[i]!.length)));
+  const widths = lines[0]!.map((_, i) => maxBy(lines, (cells) => cells[i]!.length));
   return [
     `DataTable [${table.length} rows × ${table.columns.length} columns]`,
     ...lines.map((cells) => cells.map((cell, i) => cell.padStart(widths[i]!)).join('  ')),

@@ -1,7 +1,7 @@
 // Implements `DataTable` as a selection of rows and columns of a file's contents.
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { formatMessage } from '../../../base/message.ts';
-import { formatTruncatedList, listIndices, sumBy, upTo } from '../../../base/lists.ts';
+import { formatTruncatedList, listIndices, maxBy, sumBy, upTo } from '../../../base/lists.ts';
 import {
   findFields,
   type DataType,
@@ -195,7 +195,7 @@ for (const name of missingMethods.split(' ')) {
 }
 
 export function createDataTable(contents: TableContents): DataTable {
-  const indices = listIndices(Math.max(0, ...contents.batches.map(({ rows }) => rows)));
+  const indices = listIndices(maxBy(contents.batches, ({ rows }) => rows, 0));
   const segments = contents.batches.map((batch) => ({
     batch,
     rows: indices.subarray(0, batch.rows),

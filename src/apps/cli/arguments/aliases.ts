@@ -1,5 +1,6 @@
 // Rewrites synonyms, such as those that users know from other libraries, to the standard flags before a command line
 // is parsed. Two names of an option with different values are then an option that is given twice.
+import { pushAll } from '../../../base/lists.ts';
 import { renamedFlags } from '../../../base/stored-names/flags.ts';
 import { listRenamedOptions, renamedRunOptions } from '../../../base/stored-names/options.ts';
 import { SystemError } from '../../../base/errors.ts';
@@ -83,7 +84,7 @@ export function replaceSynonyms(args: readonly string[], scope: AliasScope): rea
     const [, name = '', attached] = /^--([^=]+)(?:=(.*))?$/s.exec(argument) ?? [];
     const target = resolveSynonym(name, scope, isSearch ? searchSynonyms : synonyms);
     const converted = target && convertValue(name, attached ?? (isOption(next) ? '' : next));
-    replaced.push(...(converted || [target ? argument.replace(name, target) : argument]));
+    pushAll(replaced, converted || [target ? argument.replace(name, target) : argument]);
     if (converted && attached === undefined) at++;
   }
   return [...replaced, ...args.slice(end)];

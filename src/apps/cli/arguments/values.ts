@@ -1,5 +1,6 @@
 // Parses arguments by a table of options: names, rules and values, but not their meaning. Every error is
 // ERR_CONFIG; its first line names option, rule and value, its second line the remedy.
+import { pushAll } from '../../../base/lists.ts';
 import { upgradeValue } from '../../../base/stored-names/options.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { didYouMean } from '../../../base/suggest.ts';
@@ -194,7 +195,7 @@ export function readArguments(line: readonly string[], grammar: Grammar) {
   for (let at = 0; at < args.length;) {
     const argument = args[at] ?? '';
     if (argument === '--') {
-      words.push(...args.slice(at + 1));
+      pushAll(words, args.slice(at + 1));
       break;
     }
     if (!isOption(argument)) {

@@ -2,6 +2,7 @@
 // perpetuum profile kernel FILE: profiles a user's kernel once, on every save, or against another version.
 import { existsSync, statSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
+import { maxBy } from '../../../base/lists.ts';
 import { SystemError, toFault } from '../../../base/errors.ts';
 import {
   chooseKernels,
@@ -27,7 +28,7 @@ import { formatJsonLine } from '../json-line.ts';
 const pollMs = 200;
 
 const modifiedMs = (paths: readonly string[]) =>
-  Math.max(...paths.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0));
+  maxBy(paths, (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0);
 
 async function waitForSave(paths: readonly string[], before: number): Promise<void> {
   while (modifiedMs(paths) <= before) await wait(pollMs);

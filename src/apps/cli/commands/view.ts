@@ -1,6 +1,7 @@
 // perpetuum view: shows finished runs on a page, served until Ctrl-C or written to a file.
 import type { ServerResponse } from 'node:http';
 import { basename, resolve } from 'node:path';
+import { maxBy } from '../../../base/lists.ts';
 import { expandArguments } from '../../../data/data-files.ts';
 import { stopSignals } from '../../../base/signals.ts';
 import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
@@ -15,7 +16,7 @@ import type { Environment } from '../environment.ts';
 /** The shortest path endings that distinguish the runs. */
 function findShortNames(directories: readonly string[]): readonly string[] {
   const paths = directories.map((path) => resolve(path).split(/[\\/]/));
-  const longest = Math.max(...paths.map(({ length }) => length));
+  const longest = maxBy(paths, ({ length }) => length);
   for (let parts = 1; parts < longest; parts++) {
     const names = paths.map((path) => path.slice(-parts).join('/'));
     if (new Set(names).size === names.length) return names;

@@ -1,4 +1,5 @@
 // Prints the result of `simulate --check`: a line for each check, and a plot of the objective under each schedule.
+import { maxBy } from '../../../base/lists.ts';
 import { formatNumber, formatTable } from '../../../base/format.ts';
 import type { CheckDone } from '../../../jobs/job.ts';
 import { wrapLine } from './text-layout.ts';
@@ -47,10 +48,8 @@ function interpolate(
 /** The axis is logarithmic in the distance from the best objective, and labelled with objectives. */
 function formatPlot({ best, target, curves }: ScheduleComparison, width: number): string {
   const direction = Math.sign(target - best);
-  const span = Math.max(
-    ...curves.map(({ points }) => Math.abs((points[0]?.objective ?? best) - best)),
-  );
-  const lastUpdates = Math.max(...curves.map(({ points }) => points.at(-1)?.updates ?? 0));
+  const span = maxBy(curves, ({ points }) => Math.abs((points[0]?.objective ?? best) - best));
+  const lastUpdates = maxBy(curves, ({ points }) => points.at(-1)?.updates ?? 0);
   if (!(span > 0 && lastUpdates > 0)) return '';
   const toRow = (objective: number) =>
     ((plotRows - 1) *
@@ -59,7 +58,7 @@ function formatPlot({ best, target, curves }: ScheduleComparison, width: number)
   const labels = Array.from({ length: plotRows }, (_, row) =>
     formatNumber(best + direction * span * finestShare ** (row / (plotRows - 1))),
   );
-  const margin = Math.max(...labels.map(({ length }) => length));
+  const margin = maxBy(labels, ({ length }) => length);
   const columns = Math.max(20, Math.min(64, width - margin - 5));
   const grid = labels.map(() => new Array<string>(columns).fill(' '));
   for (const { kind, points } of curves) {

@@ -1,4 +1,5 @@
 // Tables and paragraphs for terminals, measured in their columns instead of bytes.
+import { maxBy } from '../../../base/lists.ts';
 import {
   metricLabel,
   formatMetric,
@@ -50,9 +51,7 @@ export function formatFittedTable(
   rows: readonly (readonly string[])[],
   { width, leftAligned }: { readonly width: number; readonly leftAligned: ReadonlySet<number> },
 ): string {
-  const widths = (rows[0] ?? []).map((_, i) =>
-    Math.max(...rows.map((row) => textWidth(row[i] ?? ''))),
-  );
+  const widths = (rows[0] ?? []).map((_, i) => maxBy(rows, (row) => textWidth(row[i] ?? '')));
   const texts = [...leftAligned];
   for (;;) {
     const total = widths.reduce((sum, columnWidth) => sum + columnWidth + 2, 0);
@@ -88,7 +87,7 @@ const nameMax = 24;
 /** Column in which the texts of a list begin. */
 export function computeListIndent(names: readonly string[]): number {
   const widths = names.map(textWidth).filter((each) => each <= nameMax);
-  return 4 + Math.max(0, ...widths);
+  return 4 + Math.max(0, maxBy(widths));
 }
 
 /** Names with their meanings beside them, or below if the name is too wide. */
@@ -108,7 +107,7 @@ export function formatDefinitions(
 
 /** Aligned `name value` lines, indented. */
 export function formatPairs(rows: readonly (readonly [string, string])[]): string {
-  const width = Math.max(...rows.map(([name]) => textWidth(name)), 12) + 2;
+  const width = maxBy(rows, ([name]) => textWidth(name), 12) + 2;
   return rows.map(([name, value]) => `  ${padText(name, width)}${value}\n`).join('');
 }
 

@@ -1,4 +1,5 @@
 // Prints the result of a training run: where the model is, next steps, and last its scores. --details adds run statistics.
+import { maxBy, minBy } from '../../../base/lists.ts';
 import {
   formatBytes,
   formatMetric,
@@ -143,7 +144,7 @@ function describeTestRows(
 function formatFoldRange({ folds = 1, metric = '', scores = [] }: HoldoutEvaluation) {
   const finite = scores.filter(Number.isFinite);
   if (folds < 2 || finite.length < 2) return undefined;
-  const range = [Math.min(...finite), Math.max(...finite)].map((score) =>
+  const range = [minBy(finite), maxBy(finite)].map((score) =>
     metric === 'accuracy' ? formatShare(score) : String(Number(score.toPrecision(2))),
   );
   return range[0] === range[1]
@@ -235,7 +236,10 @@ function formatNextSteps(done: TrainDone, job: TrainJob, program = 'perpetuum'):
     return { typed: words.filter((word) => word !== '').join(' '), why };
   });
   // Cap the padding, so that one long command does not push the other descriptions off the screen.
-  const width = Math.min(50, Math.max(...lines.map(({ typed }) => typed.length)));
+  const width = Math.min(
+    50,
+    maxBy(lines, ({ typed }) => typed.length),
+  );
   const text = lines.map(({ typed, why }) => `${typed.padEnd(width)}   ${why}`);
   return `Next:  ${text.join('\n       ')}\n`;
 }

@@ -1,4 +1,5 @@
 // Learns to predict a column of a table, like `perpetuum train auto`, and describes the model. Runs in a worker.
+import { maxBy } from '../../../base/lists.ts';
 import { checkRowLimit } from '../../api/inputs/table-input.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { assert } from '../../../base/assert.ts';
@@ -128,7 +129,7 @@ function computeBars(report: Report | undefined): Outcome['bars'] {
   if (report === undefined) return [0, 0];
   if (report.kind === 'classes') return [report.accuracy, report.baseline.accuracy];
   const errors = [report.meanAbsoluteError, report.baseline.meanAbsoluteError] as const;
-  const max = Math.max(...errors, Number.MIN_VALUE);
+  const max = Math.max(maxBy(errors), Number.MIN_VALUE);
   return [errors[0] / max, errors[1] / max];
 }
 

@@ -144,8 +144,9 @@ function createField(name: string, type: string): Field | undefined {
   if (kind === 'S') return { name, size, read: (view, at) => readString(view, at, size) };
   if (kind !== 'U') return undefined;
   const read: CellReader = (view, at) => {
-    const codes = Array.from({ length: size }, (_, i) => view.getUint32(at + i * 4, little));
-    return String.fromCodePoint(...codes).replace(/(?<!\0)\0+$/, '');
+    let text = '';
+    for (let i = 0; i < size; i++) text += String.fromCodePoint(view.getUint32(at + i * 4, little));
+    return text.replace(/(?<!\0)\0+$/, '');
   };
   return { name, size: size * 4, read };
 }

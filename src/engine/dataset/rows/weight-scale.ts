@@ -4,6 +4,7 @@
 //   mean from ¼ to 10, or counts         as given
 //   small multiples of the smallest      divided by the smallest
 //   others                               divided by their mean
+import { minBy } from '../../../base/lists.ts';
 
 /** Weights with a mean in this range are on the scale of rows. */
 const [MEAN_MIN, MEAN_MAX] = [0.25, 10];
@@ -50,7 +51,7 @@ export async function rescaleWeights(rawWeights: Float64Array, gather: Gather) {
   const areCounts =
     !divisors.includes(-1) && divisors.reduce(gcd) < DIVISOR_MAX && mean <= COUNT_MAX;
   if (areCounts || (mean >= MEAN_MIN && mean <= MEAN_MAX)) return { weights: rawWeights, unit: 1 };
-  const smallest = Math.min(...hosts.map((host) => host.smallest));
+  const smallest = minBy(hosts, (host) => host.smallest);
   const areMultiples = await gather(rawWeights.every((weight) => isNearInteger(weight / smallest)));
   if (mean <= MEAN_MAX * smallest && areMultiples.every(Boolean)) {
     return { weights: rawWeights.map((weight) => Math.round(weight / smallest)), unit: smallest };

@@ -2,6 +2,7 @@
 // themselves. The operands of both tasks are i32 in the shared memory:
 //
 //   segments, clock, address of the own payload, of the merged one │ for each segment: table, first, count, own bytes, merged bytes
+import { maxBy } from '../../../base/lists.ts';
 import { replica_apply, replica_pack } from '../../memory/bindings/tables/replicas.ts';
 import type { KernelAccess, TablePlan } from '../types.ts';
 import type { ReplicatedTable } from './plan.ts';
@@ -25,9 +26,7 @@ export function createSegmentDescriber(
   }: { readonly replicated: readonly ReplicatedTable[]; readonly workRows: number },
 ) {
   const byId = new Map(replicated.map((table) => [table.id, table]));
-  const work = arena.allocate(
-    workRows * Math.max(...replicated.map(({ id }) => tables[id]!.rowBytes)),
-  );
+  const work = arena.allocate(workRows * maxBy(replicated, ({ id }) => tables[id]!.rowBytes));
   return (id: number, first: number, count: number) => {
     const { columns, accumulators, rowBytes, at: replica } = tables[id]!;
     const { order, base, history, historyRows, recordBytes, audit } = byId.get(id)!;

@@ -4,6 +4,7 @@
 //
 //   scheduler ── copy ─────────────▶ first worker of each host ── its pieces ──▶ the scheduler's host
 //   scheduler ── save │ restore ───▶ first worker of each host ── FileRequest ──▶ its supervisor, for which it waits
+import { maxBy } from '../../../base/lists.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Snapshot } from '../../program/passes.ts';
 import type { ShardedState } from '../../program/pass-state.ts';
@@ -57,7 +58,7 @@ function groupPiecesByHost(
 ): readonly (readonly Piece[])[] {
   const hostPieces = hosts.map((): Piece[] => []);
   for (const [name, all] of Object.entries(sizes)) {
-    const capacity = Math.max(...all);
+    const capacity = maxBy(all);
     for (const [piece, bytes] of all.entries()) {
       const worker = home(piece);
       const host = hosts.findIndex(({ first, last }) => first <= worker && worker < last);

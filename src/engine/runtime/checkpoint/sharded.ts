@@ -1,4 +1,5 @@
 // Stores sharded state in a small checkpoint by concatenating its pieces. All pieces are on this host at that time.
+import { maxBy } from '../../../base/lists.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Snapshot } from '../../program/passes.ts';
 import type { RunPlan } from '../plan.ts';
@@ -51,7 +52,7 @@ export function restorePieces(
     forEachPiece(sizes, (piece, from, bytes) => {
       const at = localPieces.has(piece)
         ? localPieces.at(piece)
-        : localPieces.make(piece, bytes, Math.max(...sizes));
+        : localPieces.make(piece, bytes, maxBy(sizes));
       arena.u8.set(part.subarray(from, from + bytes), at);
     });
   }

@@ -1,7 +1,7 @@
 // The work and the reports of consecutive workers, as one message. Mailboxes cut and join batches without decoding the values.
 import { concatArrays } from '../../../base/concat.ts';
 import { limits } from '../../../base/limits.ts';
-import { sumBy } from '../../../base/lists.ts';
+import { pushAll, sumBy } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
 
 type Batch = {
@@ -134,9 +134,9 @@ export const joinReports = (batches: readonly ReportBatch[]): readonly ReportBat
       const { kind, clock, first } = run[0]!;
       const [sizes, pushUs, fences]: [number[], number[], number[]] = [[], [], []];
       for (const batch of run) {
-        sizes.push(...batch.sizes);
-        pushUs.push(...batch.pushUs);
-        fences.push(...batch.fences);
+        pushAll(sizes, batch.sizes);
+        pushAll(pushUs, batch.pushUs);
+        pushAll(fences, batch.fences);
       }
       const values = concatArrays(
         run.map((batch) => batch.values),

@@ -1,4 +1,5 @@
 // A worker's loop in a scheduled program, as a generator: it waits for work, pushes, and reports.
+import { pushAll } from '../../../base/lists.ts';
 import { openPausing } from '../pausing.ts';
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
@@ -74,7 +75,7 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
     return backlog.length === 0;
   };
   const pusher = createPusher(actor, (shared) => {
-    backlog.push(...shared);
+    pushAll(backlog, shared);
     drainBacklog();
   });
   const partition = toGlobalWorker(plan, worker);

@@ -1,4 +1,5 @@
 // Trains a scheduled program with each kind of schedule, and compares their objectives over the updates.
+import { maxBy } from '../../../base/lists.ts';
 import type { AnyProgram } from '../../../engine/program/program.ts';
 import { interceptSchedules } from '../../../engine/program/saved-schedules.ts';
 import type { ScheduleKind } from '../../../engine/scheduler/schedule.ts';
@@ -69,7 +70,7 @@ function compareRuns(runs: readonly Run[]): ScheduleComparison {
     .filter(({ length }) => length > 0);
   const sign = reported.every((values) => values.at(-1)! > values[0]!) ? -1 : 1;
   const least = reported.flat().reduce((min, value) => Math.min(min, sign * value), Infinity);
-  const start = Math.max(...reported.map(([first]) => sign * first!));
+  const start = maxBy(reported, ([first]) => sign * first!);
   const target = least + targetShare * (start - least);
   const curves = runs.map(({ points, ...run }) => ({
     ...run,

@@ -48,7 +48,9 @@ export async function readLinesOrText(
   rules: FlatteningRules = {},
 ): Promise<Lines | string> {
   if (isGzip(bytes)) return readLinesOrText({ name, encoding, bytes: await gunzip(bytes) }, rules);
-  const format = detectPackedFormat(String.fromCharCode(...bytes.subarray(0, 16)));
+  const format = detectPackedFormat(
+    Array.from(bytes.subarray(0, 16), (byte) => String.fromCharCode(byte)).join(''),
+  );
   if (format === 'zip') return readSheetLines(bytes);
   if (format !== undefined) {
     const rule = `${name} is in ${format} format, which this page cannot read`;

@@ -1,6 +1,6 @@
 // Finds the columns of a model in the lines of a table.
 import { deduplicateNames } from '../../../base/column-names.ts';
-import { findIndices, upTo } from '../../../base/lists.ts';
+import { findIndices, maxBy, upTo } from '../../../base/lists.ts';
 import { listSavedColumns } from '../../../data/table/saved-columns.ts';
 import { dropTotalRows } from '../../../data/tidy/totals.ts';
 import type { Schema } from '../../../engine/dataset/schema.ts';
@@ -67,7 +67,7 @@ export function findTable(lines: Lines, schema: Schema): Table {
     : [upTo(lines[0]?.length ?? 0).map(() => '')];
   const headers = candidates.map((line) => fillNames(line, schema));
   const counts = headers.map((line) => new Set(line.filter((cell) => known.has(cell))).size);
-  const at = counts.indexOf(Math.max(...counts));
+  const at = counts.indexOf(maxBy(counts));
   const names = headers[at] ?? [];
   const missing = required.filter((name) => !names.includes(name));
   if (missing.length > 0) {

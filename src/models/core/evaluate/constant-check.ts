@@ -2,7 +2,7 @@
 // nearly every model; a larger one decides about the others.
 import { isInt32Array } from '../../../base/built-ins.ts';
 import { collective } from '../../../base/collective.ts';
-import { sumBy } from '../../../base/lists.ts';
+import { maxBy, sumBy } from '../../../base/lists.ts';
 import { msg } from '../../../base/message.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { singleHostWorld } from '../../../base/world.ts';
@@ -126,7 +126,7 @@ function compareClasses({ rows, hasProbabilities }: Sample, { data, options, tra
   const own = sumBy(losses.map((loss, k) => factors[k]! * loss)) / total;
   return hasProbabilities
     ? { name: 'log loss', own, constant: sumBy(shares, (p) => p && -p * Math.log(p)) }
-    : { name: 'error rate', own, constant: 1 - Math.max(...shares) };
+    : { name: 'error rate', own, constant: 1 - maxBy(shares) };
 }
 
 function* compareNumbers({ rows, loss }: Sample, fitted: Fitted): Steps<Comparison | undefined> {

@@ -1,7 +1,7 @@
 // Early stopping: its options, its metric, and the rows of a validation set, which are appended to the training set.
 // Without one, inner-splits.ts holds out some of the training rows.
 import { SystemError } from '../../../base/errors.ts';
-import { findIndices } from '../../../base/lists.ts';
+import { findIndices, maxBy } from '../../../base/lists.ts';
 import { msg } from '../../../base/message.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import { softmax } from '../../../base/softmax.ts';
@@ -174,7 +174,7 @@ function scoresToPredictions(labels: Labels, rows: number, scores: Scores): Pred
     const raw = Array.from(scores(row));
     const all = raw.length === 1 ? [0, raw[0]!] : raw;
     probabilities.set(softmax(all), row * K);
-    return all.indexOf(Math.max(...all));
+    return all.indexOf(maxBy(all));
   });
   return {
     kind: 'classes',

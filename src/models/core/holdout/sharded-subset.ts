@@ -2,7 +2,7 @@
 // subset.ts on a single host, so a synchronous model learns the same from it.
 import { collective } from '../../../base/collective.ts';
 import { getMessage, SystemError } from '../../../base/errors.ts';
-import { sumBy, upTo } from '../../../base/lists.ts';
+import { maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
 import { msg } from '../../../base/message.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import { hostPartitionRange, type World } from '../../../base/world.ts';
@@ -112,8 +112,8 @@ async function takeRatings(
     ...own,
     count,
     mean: (await sumInOrder(world, arena.f32.subarray(at, at + own.count))) / count,
-    minimum: Math.min(...hosts.map(({ minimum }) => minimum)),
-    maximum: Math.max(...hosts.map(({ maximum }) => maximum)),
+    minimum: minBy(hosts, ({ minimum }) => minimum),
+    maximum: maxBy(hosts, ({ maximum }) => maximum),
     blocks: own.count > 0 ? own.blocks : [],
     countsByHost: hosts.map((host) => (host.count > 0 ? [host.count] : [])),
   };

@@ -1,6 +1,6 @@
 // Early stopping on a small table. A fifth of its rows is too few to find the best step, so the trial is repeated on further
 // folds, and their validation curves are averaged.
-import { sumBy, upTo } from '../../../base/lists.ts';
+import { maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../model.ts';
 import { getReplayed } from '../settings/settings.ts';
@@ -39,7 +39,7 @@ export async function countTrialFolds(
 export function readLoss({ losses }: ValidationCurve, steps: number): number {
   const last = losses.length - 1;
   if (steps <= last) return losses[steps]!;
-  const best = losses.indexOf(Math.min(...losses.filter((loss) => !Number.isNaN(loss))));
+  const best = losses.indexOf(minBy(losses.filter((loss) => !Number.isNaN(loss))));
   const slope = best < last ? (losses[last]! - losses[best]!) / (last - best) : 0;
   return losses[last]! + slope * (steps - last);
 }
@@ -52,7 +52,7 @@ export function findBestStep(curves: readonly ValidationCurve[]) {
     total;
   let byLoss: ValidatedStep = { step: 1, loss: Infinity };
   let byError: ValidatedStep | undefined;
-  for (const step of upTo(Math.max(...curves.map(({ losses }) => losses.length)))) {
+  for (const step of upTo(maxBy(curves, ({ losses }) => losses.length))) {
     const now = { step, loss: average(step, 'losses'), error: average(step, 'errors') };
     if (now.loss < byLoss.loss) byLoss = now;
     if (now.error < (byError?.error ?? Infinity)) byError = now;

@@ -4,7 +4,7 @@
 import { collective, type Communicator } from '../../../base/collective.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import { limits } from '../../../base/limits.ts';
-import { lowerBound, sumBy, upTo } from '../../../base/lists.ts';
+import { lowerBound, maxBy, pushAll, sumBy, upTo } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { allocateRowValues, interleaveColumns } from '../../../engine/dataset/rows/row-values.ts';
 import type { SampleBlock, Samples, Target } from '../../../engine/dataset/dataset.ts';
@@ -99,7 +99,7 @@ async function exchangeRows(exchange: Exchange, shards: readonly Range[], step: 
   });
   await runCooperatively(listing, undefined);
   const leaving = rows.subarray(0, count);
-  const maxRows = Math.max(...(await comm.allGather(leaving.length)));
+  const maxRows = maxBy(await comm.allGather(leaving.length));
   const listByHost = (some: Int32Array) => {
     const lists = shards.map((): number[] => []);
     for (const row of some) lists[findHost(row)]!.push(row);
@@ -108,7 +108,7 @@ async function exchangeRows(exchange: Exchange, shards: readonly Range[], step: 
   const received: Batch[] = [];
   for (let from = 0; from < maxRows; from += step) {
     const lists = listByHost(leaving.subarray(from, from + step));
-    received.push(...(await sendRows(exchange, lists)));
+    pushAll(received, await sendRows(exchange, lists));
   }
   return { received, fileBytes: exchange.fileBytes };
 }

@@ -9,6 +9,7 @@
 //     2500 7500 15000 75000                   numbers: the lengths differ, unlike in codes
 //     8001 8032 8400, each with many rows     classes: codes of the same length
 
+import { maxBy, minBy } from '../../../base/lists.ts';
 import { limits } from '../../../base/limits.ts';
 import { isAmountName } from '../../../data/table/names.ts';
 import { gcd } from '../../../base/gcd.ts';
@@ -44,7 +45,7 @@ const RARE_SHARE_ANY = 0.001;
 /** True if the frequencies fall from the mode to nearly zero, apart from noise. This is typical of count data. */
 function hasThinTail(values: readonly LabelValue[]): boolean {
   const rows = values.map((value) => value.rows);
-  const maxRows = Math.max(...rows);
+  const maxRows = maxBy(rows);
   const last = rows.at(-1) ?? 0;
   const hasGap = (values.at(-1)?.value ?? 0) - (values.at(-2)?.value ?? 0) > 1;
   const share = hasGap ? RARE_SHARE_AFTER_GAP : RARE_SHARE;
@@ -76,8 +77,7 @@ function computeRanks(numbers: readonly number[]): readonly number[] {
  */
 function hasSmoothCounts(values: readonly LabelValue[]): boolean {
   const rows = values.map((value) => value.rows);
-  if (rows.length < SMOOTH_VALUES_MIN || Math.max(...rows) < SMOOTH_RATIO_MIN * Math.min(...rows))
-    return false;
+  if (rows.length < SMOOTH_VALUES_MIN || maxBy(rows) < SMOOTH_RATIO_MIN * minBy(rows)) return false;
   const middle = (rows.length - 1) / 2;
   const deviations = computeRanks(rows).map((rank) => rank - middle);
   const variance = deviations.reduce((sum, deviation) => sum + deviation * deviation, 0);

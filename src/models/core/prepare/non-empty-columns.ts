@@ -4,6 +4,7 @@
 //
 //   columns of the files   0 1 2 3 4 5 6 7        marks, a bit each, of all hosts     0 1 0 0 1 1 0 0
 //   columns of the solver    0     1 2            entries of the rows are renumbered in place, and back in the end
+import { maxBy } from '../../../base/lists.ts';
 import { assert } from '../../../base/assert.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import { allReduceBits, collective } from '../../../base/collective.ts';
@@ -63,7 +64,7 @@ function* iterateEntries(ctx: Worker, partition: number) {
   const { data } = ctx;
   const { blocks, spill } = data;
   const copier = spill && createBlockCopier(ctx, data, spill);
-  const bytes = copier ? Math.max(0, ...blocks.map(copier.copiedBytes)) : 0;
+  const bytes = copier ? Math.max(0, maxBy(blocks.map(copier.copiedBytes))) : 0;
   const buffer = bytes > 0 ? ctx.array('u8', bytes).byteOffset : 0;
   for (let b = partition; b < blocks.length; b += ctx.partitions) {
     const [block] = copier ? copier.copy([blocks[b]!], buffer) : [blocks[b]!];
@@ -222,7 +223,7 @@ export function withNonEmptyColumns(model: Definition): Definition {
     const facts = { ...data, ...fitResult.facts };
     // The wide weights reuse the memory of the solver's vectors.
     const ends = listDeclaredTensors(state, { ...facts, features: count }, fitted).map(endAddress);
-    arena.release(Math.max(mark, ...ends));
+    arena.release(Math.max(mark, maxBy(ends)));
     const widths = findPerColumnWidths(state, facts);
     const weights = [...widths].map(([name, width]) => {
       return { name, width, from: fitted[name]!, to: arena.allocate(data.columns * width * 4) };

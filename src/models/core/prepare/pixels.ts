@@ -1,7 +1,7 @@
 // Guesses whether the columns are pixels, by checking that they share one range of values in a sample of rows. The
 // sample is the same on any number of hosts.
 import { collective } from '../../../base/collective.ts';
-import { upTo } from '../../../base/lists.ts';
+import { maxBy, minBy, upTo } from '../../../base/lists.ts';
 import type { RowBlock } from '../../../engine/dataset/rows/block-source.ts';
 import { readAddress } from '../../../engine/memory/address.ts';
 import { pairArrayBytes } from '../../../engine/memory/bindings/data.ts';
@@ -55,8 +55,8 @@ async function sampleColumnRanges(session: Session, data: Samples): Promise<read
   for (let j = 0; j < columns; j++) if (nonzeros[j]! < sample.length) widen(j, 0);
   const all = await collective(world, 'ranges', (comm) => comm.allGather({ min, max }));
   return min.map((_, j) => ({
-    min: Math.min(...all.map((range) => range.min[j]!)),
-    max: Math.max(...all.map((range) => range.max[j]!)),
+    min: minBy(all, (range) => range.min[j]!),
+    max: maxBy(all, (range) => range.max[j]!),
   }));
 }
 

@@ -1,5 +1,5 @@
 // The memory of feature vectors (feature-vectors.ts): whole on the driver, or a shard for each partition.
-import { lowerBound, upTo } from '../../../base/lists.ts';
+import { lowerBound, maxBy, upTo } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
@@ -93,7 +93,7 @@ export function openShards<Name extends string>(
   const countCells = (columns: number) => (columns + 1) * shape.width;
   const countStackCells = (node: (typeof nodes)[number]) =>
     stacks * countStackLevels(node) * countCells(node.used.positions.count);
-  const stackAt = allocateCleared(arena, 8 * Math.max(0, ...nodes.map(countStackCells)));
+  const stackAt = allocateCleared(arena, 8 * Math.max(0, maxBy(nodes.map(countStackCells))));
   const locals = nodes.map((node) => {
     const { used: d, values, terms } = pattern.parts[node.first - nodes[0]!.first]!;
     const view = (at: number) => viewArray(arena, 'f64', { at, length: countCells(d) });

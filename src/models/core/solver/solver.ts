@@ -7,6 +7,7 @@
 // A task sees only the buffers that it declares, and those are sent to all hosts first. The numbers that it returns,
 // and its vector, are summed in a fixed order. So results are bit-identical on any number of threads and hosts.
 // A single pass over the rows needs no driver: see `localProgram` and `workerProgram`.
+import { concatLists, maxBy, minBy } from '../../../base/lists.ts';
 import { isFloat32Array, isFloat64Array } from '../../../base/built-ins.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
@@ -344,7 +345,7 @@ export class Solver<
       return results;
     });
     function* byPartition(...args: Parameters<typeof call>) {
-      return ([] as Sums[]).concat(...(yield* call(...args))) as (Result & Sums)[];
+      return concatLists<Sums>(yield* call(...args)) as (Result & Sums)[];
     }
     function* sum(...args: Parameters<typeof call>) {
       return addSums(yield* byPartition(...args));
@@ -367,7 +368,10 @@ export class Solver<
       const hosts = isScheduleReplicated(ctx) ? ctx.hosts : ctx.hosts.slice(0, 1);
       const shares = ranges(
         count,
-        Math.min(count, ...hosts.map(({ first, last }) => last - first)),
+        Math.min(
+          count,
+          minBy(hosts, ({ first, last }) => last - first),
+        ),
       );
       return (yield shares.map(({ first, last }) => ({ task, argument, first, last }))) as Reply[];
     };
@@ -498,11 +502,10 @@ export class Solver<
       ...stepwise<Options, TaskCall, unknown>((ctx) => steps(this.#extend(ctx) as never)),
     });
     const termBytes = (setup: Setup<Options>) =>
-      Math.max(
+      maxBy(
+        program.buffers!(setup),
+        (buffer) => (this.#summed.has(buffer.name) ? buffer.bytes : 0),
         0,
-        ...program.buffers!(setup).map((buffer) =>
-          this.#summed.has(buffer.name) ? buffer.bytes : 0,
-        ),
       );
     const isReplicable = (setup: SolverSetup<Options>) =>
       this.#definition.hasReplicableDriver?.(setup) === true;

@@ -5,6 +5,7 @@
 //
 // A failed attempt must leave its input unchanged. Several hosts cannot start over on their own: their error carries the
 // next thread count, with which the launcher restarts them.
+import { maxBy } from '../../../base/lists.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { getMessage, SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
@@ -78,7 +79,7 @@ export function withFittingThreads<Args extends unknown[], T>(
         if (threads < host.threads) threadsMax.set(host, threads);
         return result;
       } catch (cause) {
-        threads = Math.floor((world.size === 1 ? threads : Math.max(...world.threads)) / 2);
+        threads = Math.floor((world.size === 1 ? threads : maxBy(world.threads)) / 2);
         if (!(cause instanceof SystemError) || cause.wantedBytes === undefined || threads === 0)
           throw cause;
         const isEarly = performance.now() - startMs < limits.fewerThreadsMs;

@@ -4,7 +4,7 @@
 //
 // A schedule may pass over a variable for long, so small moves do not prove convergence. A trial of all variables does.
 import { SystemError } from '../../../base/errors.ts';
-import { sumBy } from '../../../base/lists.ts';
+import { maxBy, sumBy } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { createSchedule } from '../../../engine/program/saved-schedules.ts';
@@ -49,7 +49,7 @@ function createDescent(driver: Driver): Phases {
       const update = (answers: readonly (readonly unknown[])[]) => {
         const partials = answers.flat() as Partials;
         const moves = updateVariables(driver, { picked, partials, prng: descent.prng });
-        driver.largestMove = Math.max(driver.largestMove, ...moves);
+        driver.largestMove = Math.max(driver.largestMove, maxBy(moves));
         return moves;
       };
       const works = listTasks('push', driver.parts, { picked, changes: takeChanges(driver) });

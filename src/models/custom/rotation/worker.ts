@@ -1,7 +1,7 @@
 // The workers' side of a user's rotation: they build the blocks, call `update` for each, and send its columns' rows on.
 import { workerPartitions } from '../../../base/assignment.ts';
 import { formatExcerpt, SystemError } from '../../../base/errors.ts';
-import { sumBy } from '../../../base/lists.ts';
+import { pushAll, sumBy } from '../../../base/lists.ts';
 import { createPushPrng } from '../../../base/push-prng.ts';
 import type { Corpus, Ratings } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
@@ -95,7 +95,10 @@ function initializeLocal(ctx: Worker, block: number): void {
 /** Builds the blocks of a worker's row parts, and tells the scheduler their sizes. */
 function build(ctx: Worker, worker: number): void {
   const { state, buffers, partitions: grid } = ctx;
-  state.addresses.push(...state.tables.map(({ name }) => ctx.table(name).at));
+  pushAll(
+    state.addresses,
+    state.tables.map(({ name }) => ctx.table(name).at),
+  );
   const parts = workerPartitions(ctx.hosts, grid, worker);
   if (parts.first === parts.last) return;
   buildBlocks(ctx, parts);

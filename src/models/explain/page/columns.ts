@@ -1,5 +1,6 @@
 // A card for each column: its importance, and the score as a function of its value. All cards have the same scale,
 // and a thin line at the mean.
+import { maxBy, minBy } from '../../../base/lists.ts';
 import { escapeHtml } from '../../../base/page/escape-html.ts';
 import { withNoBreakSpaces } from '../../metrics/format.ts';
 import type { ColumnExplanation, Explanation, ScoreUnit } from '../explanation.ts';
@@ -30,13 +31,13 @@ export function computeCardLayout({
   );
   const shownMean = baseValue === undefined ? (scores[0] ?? 0) : toDisplayValue(unit, baseValue);
   const all = [...scores, shownMean];
-  const [min, max] = [Math.min(...all), Math.max(...all)];
+  const [min, max] = [minBy(all), maxBy(all)];
   return { unit, scale: { min, max }, mean: shownMean, resolution };
 }
 
 /** A histogram of the rows: a bar for each point of the curve. */
 function renderHistogram(positions: readonly number[], rows: readonly number[]): string {
-  const max = Math.max(...rows, 1e-9);
+  const max = Math.max(maxBy(rows), 1e-9);
   const bars = rows.map((share, i) => {
     const size = (12 * share) / max;
     return `<rect x="${(positions[i]! - 3).toFixed(1)}" y="${(12 - size).toFixed(1)}" width="6" height="${size.toFixed(1)}"/>`;

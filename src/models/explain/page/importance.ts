@@ -1,4 +1,5 @@
 // The bar chart of feature importance.
+import { maxBy } from '../../../base/lists.ts';
 import { linearScale } from '../../../base/chart/scale.ts';
 import { escapeHtml } from '../../../base/page/escape-html.ts';
 import { withNoBreakSpaces } from '../../metrics/format.ts';
@@ -22,7 +23,7 @@ export function renderImportanceChart(explanation: Explanation): string {
   });
   const scale = linearScale({
     from: 0,
-    to: Math.max(0.01, ...bars.map(({ to }) => to)),
+    to: maxBy(bars, ({ to }) => to, 0.01),
     text: (share) => `${Number((100 * share).toPrecision(3))}%`,
   });
   const notes = [

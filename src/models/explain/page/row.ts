@@ -1,4 +1,5 @@
 // The SHAP waterfall of a row: bars lead from the base value to the row's score, the longest first.
+import { maxBy, minBy } from '../../../base/lists.ts';
 import { escapeHtml } from '../../../base/page/escape-html.ts';
 import type { Explanation, RowExplanation } from '../explanation.ts';
 import { linearScale } from '../../../base/chart/scale.ts';
@@ -24,7 +25,7 @@ export function renderRowExplanation(
       : [...shown, { name: `${others.length} others`, featureValue: '', value: rest }];
   const steps = [baseValue];
   all.forEach(({ value }, i) => steps.push(steps[i]! + value));
-  const scale = linearScale({ from: Math.min(...steps), to: Math.max(...steps), ticks: 4, text });
+  const scale = linearScale({ from: minBy(steps), to: maxBy(steps), ticks: 4, text });
   const items = all.map(({ name, featureValue, value }, i): Bar => {
     return {
       name,

@@ -3,7 +3,7 @@
 //   objective   `formula` below
 //
 // L has `--n-components` rows. A warm start begins with the model's L.
-import { sumBy } from '../../../base/lists.ts';
+import { maxBy, sumBy } from '../../../base/lists.ts';
 import { muteSession } from '../../core/holdout/fold-model.ts';
 import { createInnerSplitsInSteps } from '../../core/holdout/inner-splits.ts';
 import { countTrialFolds, trialShare } from '../../core/holdout/trial-folds.ts';
@@ -383,7 +383,7 @@ async function chooseBlend(session: Session, request: Request, settings: MapSett
   });
   if (best === undefined) return undefined;
   const { blends, baseline: baselineAccuracy } = best.score;
-  const accuracy = Math.max(...blends);
+  const accuracy = maxBy(blends);
   return {
     blendWeight: blendWeights[blends.indexOf(accuracy)]!,
     metrics: { baselineAccuracy, accuracy },

@@ -1,6 +1,7 @@
 // Pairs of similar and of dissimilar rows. They are drawn according to the labels, or read from files with two
 // zero-based row indices per line.
 import { readFile } from 'node:fs/promises';
+import { concatLists, pushAll } from '../../../base/lists.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { decodeSettings } from '../../../base/text-decoder.ts';
 import { createPrng, type Prng } from '../../../base/prng.ts';
@@ -67,10 +68,8 @@ export function* drawPairs(
     throw new SystemError('ERR_DATA', `${rule}: the labels have ${groups.length} with rows`);
   }
   const prng = createPrng(randomState, 31);
-  const [rows, repeated] = [
-    ([] as number[]).concat(...groups),
-    ([] as number[]).concat(...multiRowGroups),
-  ];
+  const rows = concatLists(groups);
+  const repeated = concatLists(multiRowGroups);
   const groupByRow = new Int32Array(data.rows);
   groups.forEach((group, g) => group.forEach((row) => (groupByRow[row] = g)));
   yield;
@@ -110,7 +109,7 @@ function parsePairs(path: string, text: string, rows: number): number[] {
       const rule = `a line must have two row indices, 0 to ${rows - 1}`;
       throw new SystemError('ERR_DATA', `${path}:${i + 1}:1: ${rule}, got "${line.slice(0, 80)}"`);
     }
-    indices.push(...numbers);
+    pushAll(indices, numbers);
   });
   if (indices.length > 0) return indices;
   throw new SystemError('ERR_DATA', `${path}:1:1: expected at least one pair of rows, got none`);

@@ -1,5 +1,6 @@
 // Columns in very different units make the steps of L-BFGS so short that it seems to have converged. The solver then
 // works on standardized columns. That changes the variables and the start, but not the objective.
+import { maxBy, minBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import {
@@ -25,7 +26,7 @@ export function findPreconditioner(
   const sorted = Float64Array.from(varying, (j) => deviations[j]!).sort();
   const others = measured.length < deviations.length ? [1] : [];
   const extremes = [...sorted.subarray(0, 1), ...sorted.subarray(-1), ...others];
-  if (!(Math.max(...extremes) > maxDeviationRatio * Math.min(...extremes))) return undefined;
+  if (!(maxBy(extremes) > maxDeviationRatio * minBy(extremes))) return undefined;
   const factors = new Float64Array(deviations.length).fill(1);
   for (const j of varying) factors[j] = Math.fround(1 / deviations[j]!);
   return factors;

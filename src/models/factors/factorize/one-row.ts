@@ -1,6 +1,7 @@
 // Computes the codes of one row in the caller's thread; program.ts does the same for many rows with a fixed H.
 //
 //   min_w ½ ‖x − Hᵀw‖² + l1 Σ |w| + l2/2 Σ w²      or with the Kullback-Leibler divergence Σ x log(x / y) − x + y, y = Hᵀw
+import { maxBy, minBy } from '../../../base/lists.ts';
 import { createSparseSummer } from '../../core/predict/sparse-row.ts';
 import type { Tensors } from '../../store/tensors.ts';
 import { multiplyRows } from '../row-products.ts';
@@ -81,7 +82,7 @@ function takeNewtonStep(input: NewtonStepInput): number[] {
   }
   const s = backSubstitute(system);
   const stepLimits = chosen.map((t, i) => (w[t]! * (w[t]! + s[i]!) < 0 ? -w[t]! / s[i]! : 1));
-  const stepSize = Math.min(1, ...stepLimits);
+  const stepSize = Math.min(1, minBy(stepLimits));
   return chosen.filter((t, i) => {
     const to = w[t]! + stepSize * s[i]!;
     // The code that ends the step must become exactly 0 despite rounding.
@@ -179,7 +180,7 @@ function runMatchingPursuit(
   a: Vector,
 ): Vector {
   const w = new Float64Array(k);
-  const size = Math.max(...a.map(Math.abs));
+  const size = maxBy(a.map(Math.abs));
   const chosen: number[] = [];
   const system: CholeskySystem = { L: [], y: [] };
   while (chosen.length < nonzeros) {
@@ -189,7 +190,7 @@ function runMatchingPursuit(
     const correlations = residuals.map((product, t) =>
       w[t] !== 0 ? 0 : signed ? Math.abs(product) : product,
     );
-    const best = correlations.indexOf(Math.max(...correlations));
+    const best = correlations.indexOf(maxBy(correlations));
     if (!(correlations[best]! > 1e-5 * size)) break;
     const crossProducts = chosen.map((other) => gram[best]![other]!);
     const square = gram[best]![best]!;

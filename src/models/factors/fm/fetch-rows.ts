@@ -2,7 +2,7 @@
 // is a model with only those rows, and with the tensors `marks` and `before` that number them (assembly/linear/non-empty.ts).
 import { collective } from '../../../base/collective.ts';
 import { limits } from '../../../base/limits.ts';
-import { lowerBound } from '../../../base/lists.ts';
+import { lowerBound, maxBy } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachRange } from '../../../base/steps.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -80,10 +80,8 @@ export function exchangeRows(session: Session, table: Tensor, rows: Int32Array, 
       first: lowerBound(rows, first),
       last: lowerBound(rows, last),
     }));
-    const longest = await comm.allGather(
-      Math.max(...shares.map(({ first, last }) => last - first)),
-    );
-    for (let done = 0; done < Math.max(...longest); done += step) {
+    const longest = await comm.allGather(maxBy(shares, ({ first, last }) => last - first));
+    for (let done = 0; done < maxBy(longest); done += step) {
       const lists = shares.map(({ first, last }) =>
         rows.subarray(first, last).slice(done, done + step),
       );

@@ -10,6 +10,7 @@
 // Random access needs the rows of all parts in one array. A single host trains directly in that array, which avoids a
 // copy. It does so for items if there are test ratings, and for both sides with als and ccd (rows/program.ts). With
 // several hosts, each gets a copy of all item rows for the test ratings.
+import { maxBy } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { ShardedState } from '../../../engine/program/pass-state.ts';
 import type { Setup } from '../../../engine/program/program.ts';
@@ -125,7 +126,7 @@ export function ensurePiece(
     return pieces.lay(part, sizes[part]!, contiguousRowsAddress(ctx, name) + first * bytesPerRow);
   }
   // With als and ccd, a piece stays on its host. With sgd, pieces rotate, so each has room for the largest part.
-  const capacity = ctx.options.byRow === true ? sizes[part] : Math.max(...sizes);
+  const capacity = ctx.options.byRow === true ? sizes[part] : maxBy(sizes);
   const at = pieces.make(part, sizes[part]!, capacity);
   touchPages(ctx, at, sizes[part]!);
   return at;

@@ -5,6 +5,7 @@
 // Rows are centred before they are multiplied, so large offsets cost no accuracy. The products are f32 or 16-bit
 // integers (assembly/linalg/covariance.ts), exact for bytes. `gap` estimates ‖C v − θ v‖ / θ from their rounding. It is
 // large only for a direction with a tiny share of the variance; Lanczos can then refine the result.
+import { maxBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
   covarianceCells,
@@ -170,7 +171,7 @@ function estimateGap(
     const residual = noise * (Math.sqrt(mixed) + Math.sqrt(Math.abs(value))) + eigenError * total;
     return residual < value ? residual / value : 1;
   });
-  return Math.max(minGap, ...gaps);
+  return Math.max(minGap, maxBy(gaps));
 }
 
 /** Writes the directions to the buffer `vectors`. Returns their variances; none if the eigenvalues were not found. */

@@ -14,7 +14,7 @@ function varint(value: number): Uint8Array {
   const bytes: number[] = [];
   let rest = value;
   for (; rest > 127; rest = Math.floor(rest / 128)) bytes.push((rest % 128) + 128);
-  return Uint8Array.of(...bytes, rest);
+  return Uint8Array.from([...bytes, rest]);
 }
 
 function encodeField(number: number, value: Value): Uint8Array[] {

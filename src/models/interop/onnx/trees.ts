@@ -7,6 +7,7 @@
 //
 // From version 1.21 on, ONNX Runtime merges neighbouring nodes of such chains if they test for integers up to 64,
 // and then confuses leaves of different classes. So categories are written as numbers from `firstCode` on.
+import { pushAll } from '../../../base/lists.ts';
 import { SystemError, throwConfigError } from '../../../base/errors.ts';
 import type { Encoding } from '../../trees/encodings.ts';
 import { listCategories, listTrees, type TreeView } from '../../trees/nodes.ts';
@@ -96,7 +97,7 @@ function convertNodes(
         categories: countCategories(column),
       });
       next += chain.length - 1;
-      nodes.push(...chain);
+      pushAll(nodes, chain);
     } else {
       const [value, trueChild, missingTracksTrue] = [
         source.value(id),

@@ -170,7 +170,8 @@ export function writeTree(
     const { split } = nodes[at]!;
     lefts.push(split ? nodes.length : -1);
     if (split === undefined) continue;
-    if (nodes.push(...split.children.map((read) => read())) > nodesMax) return undefined;
+    for (const read of split.children) nodes.push(read());
+    if (nodes.length > nodesMax) return undefined;
     parents.push(at, at);
   }
   const sets = nodes.flatMap(({ split }, at) => (split?.categories ? [at] : []));

@@ -1,5 +1,5 @@
 // Predictions of logistic and mlr for rows with base margins. A single margin belongs to the second of two classes.
-import { upTo } from '../../../base/lists.ts';
+import { maxBy, upTo } from '../../../base/lists.ts';
 import { cellCost, forEachInSteps } from '../../../base/steps.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { softmax } from '../../../base/softmax.ts';
@@ -58,7 +58,7 @@ async function predictWithOffsets(
   const probabilities = new Float32Array(classes.length * best.length);
   await forEachClassScores(session, data, model, (row, scores) => {
     for (let k = 0; k < width; k++) scores[scores.length - width + k]! += offsets[row * width + k]!;
-    best[row] = scores.indexOf(Math.max(...scores));
+    best[row] = scores.indexOf(maxBy(scores));
     probabilities.set(softmax(scores), row * classes.length);
   });
   return { kind: 'classes', classes, best, probabilities };

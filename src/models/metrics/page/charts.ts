@@ -1,4 +1,5 @@
 // Charts of an evaluated model, as SVG.
+import { maxBy, minBy } from '../../../base/lists.ts';
 import { element, renderChart, createPlot, type Point } from '../../../base/chart/frame.ts';
 import { linearScale, type Scale } from '../../../base/chart/scale.ts';
 import type { CalibrationBin, ClassCurves, DecileErrors, NumberCurves } from '../curves.ts';
@@ -73,7 +74,7 @@ export function calibrationChart(bins: readonly CalibrationBin[]): string {
     description: descriptions.join('; '),
   };
   const plot = createPlot(panel);
-  const maxRows = Math.max(...bins.map(({ rows }) => rows));
+  const maxRows = maxBy(bins, ({ rows }) => rows);
   const bars = bins.map(({ from, to, rows }) => {
     const [x, end] = [plot.toX(from) + 1, plot.toX(to) - 1];
     const y = plot.toY((0.2 * rows) / maxRows);
@@ -86,7 +87,7 @@ export function calibrationChart(bins: readonly CalibrationBin[]): string {
 
 export function numbersChart({ points }: NumberCurves): string {
   const all = points.flat().filter(Number.isFinite);
-  const scale = linearScale({ from: Math.min(...all), to: Math.max(...all) });
+  const scale = linearScale({ from: minBy(all), to: maxBy(all) });
   const panel = {
     title: 'Predicted vs. actual',
     x: { label: 'actual', scale },
@@ -120,7 +121,7 @@ export function errorsChart(errors: readonly DecileErrors[]): string {
     x: { label: 'actual value, by decile', scale: x },
     y: {
       label: 'predicted − actual',
-      scale: linearScale({ from: Math.min(0, ...ends), to: Math.max(0, ...ends) }),
+      scale: linearScale({ from: Math.min(0, minBy(ends)), to: Math.max(0, maxBy(ends)) }),
     },
     description: descriptions.join('; '),
   };

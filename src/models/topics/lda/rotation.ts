@@ -56,7 +56,7 @@ export function planRotation(ctx: LdaBaseContext): RotationPlan {
     16,
   );
   // Between two workers of a host, a block waits unpacked.
-  const unpacked = ctx.workers > ctx.hosts.length ? Math.max(...tableSizes(ctx).entries) : 0;
+  const unpacked = ctx.workers > ctx.hosts.length ? maxBy(tableSizes(ctx).entries) : 0;
   return { boxBytes, depth: chooseDepth(ctx, grid, 2 * boxBytes + unpacked) };
 }
 

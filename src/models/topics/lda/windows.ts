@@ -12,6 +12,7 @@
 //                sampling time
 //
 //   file   │ documents │ images of the windows of part 0 │ images of part 1 │ …
+import { maxBy } from '../../../base/lists.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
@@ -287,8 +288,7 @@ export function buildPart(ctx: LdaContext, part: number): void {
   const descriptors = windowDescriptors(ctx, part);
   const windows = Array.from({ length: options.windows }, (_, window) => descriptors(window));
   const region =
-    spill &&
-    arena.allocate(Math.max(...windows.map((descriptor) => descriptor[windowFields.bytes]!)));
+    spill && arena.allocate(maxBy(windows, (descriptor) => descriptor[windowFields.bytes]!));
   if (region === undefined) allocateInMemory(ctx, part, windows);
   for (const [window, descriptor] of windows.entries()) {
     if (region !== undefined) setImageAddresses(ctx, descriptor, region);

@@ -5,6 +5,7 @@
 //   rows      i32, words + 1      the first entry of each word, and the end of the last
 //   lengths   i32, words          number of topics of each word
 //   entries   { topic, n_kw }     described in assembly/lda/sample.ts
+import { maxBy } from '../../../base/lists.ts';
 import type { ArraySharing } from '../../core/solver/typed-program.ts';
 import {
   blockStart,
@@ -68,7 +69,7 @@ export function buildBlock(ctx: LdaContext, block: number): void {
     const [pieces, bytes] = [ctx.pieces(name), sizes[block]!];
     // On several hosts any block may reuse the memory, so it has the capacity of the largest.
     return hosts.length > 1
-      ? pieces.make(block, bytes, Math.max(...sizes))
+      ? pieces.make(block, bytes, maxBy(sizes))
       : pieces.lay(block, bytes, arena.allocate(bytes));
   };
   const { lengths: sizes, entries } = tableSizes(ctx);

@@ -1,5 +1,6 @@
 // Documents with several labels each. A class of such a corpus is a set of labels, "1,2". medlda learns a classifier
 // for each label, and predicts all labels with a score above 0, or the best one if there are none.
+import { maxBy } from '../../../base/lists.ts';
 import { collective } from '../../../base/collective.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -77,7 +78,7 @@ export async function scoreLabelSets(
   const perLabelF1 = correct.flatMap((n, t) =>
     predicted[t]! + actual[t]! > 0 ? [computeF1(n, predicted[t]!, actual[t]!)] : [],
   );
-  const maxLabelCount = Math.max(...actual);
+  const maxLabelCount = maxBy(actual);
   return {
     accuracy: exactMatches / documents,
     microF1: computeF1(sum(correct), sum(predicted), sum(actual) + unknown),

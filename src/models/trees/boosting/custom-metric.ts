@@ -1,4 +1,5 @@
 // Early stopping by a user's metric. It need not be a sum over rows, so the scheduler gathers all held-out rows for it.
+import { maxBy } from '../../../base/lists.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { softmax } from '../../../base/softmax.ts';
 import { cellCost, mapInSteps, type Steps } from '../../../base/steps.ts';
@@ -38,7 +39,7 @@ export function* applyMetric(
   const respond = (at: number) => {
     if (labels.length === 0) return rows[at + 2]! + offset;
     const scores = Array.from(rows.subarray(at + 2, at + width));
-    if (metric.responseMethod === 'predict') return labels[scores.indexOf(Math.max(...scores))];
+    if (metric.responseMethod === 'predict') return labels[scores.indexOf(maxBy(scores))];
     if (metric.responseMethod === 'predictProba') return softmax(scores);
     return labels.length === 2 ? scores[1] : scores;
   };

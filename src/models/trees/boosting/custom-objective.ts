@@ -1,6 +1,6 @@
 // The schedule's part of a custom objective (custom-gradients.ts): its sums, its errors and its initial scores.
 import { SystemError } from '../../../base/errors.ts';
-import { sumBy, upTo } from '../../../base/lists.ts';
+import { computeNorm, sumBy, upTo } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { viewRecord } from '../../core/solver/buffers.ts';
 import { sumCells, type BoostScheduler } from './buffers.ts';
@@ -101,7 +101,7 @@ export function* searchInitialScores<Work, Reply>(
     const isBetter =
       !findFault(ctx) &&
       sumBy(next.hessians) > 0 &&
-      Math.hypot(...next.gradients) <= Math.hypot(...gradients);
+      computeNorm(next.gradients) <= computeNorm(gradients);
     if (isBetter) best = next;
     share = isBetter ? Math.min(1, 2 * share) : share / 4;
   }

@@ -1,5 +1,6 @@
 // Trains several quantiles (../quantiles.ts), one after the other. Each has the rules and trials of a fit of its own, since
 // a tail needs other trees than the median.
+import { minBy, pushAll } from '../../../base/lists.ts';
 import { throwConfigError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import type { Session, Tensor } from '../../core/model.ts';
@@ -49,7 +50,7 @@ export const withQuantiles =
     const { arena } = session.host;
     const { levels } = quantile;
     const distances = levels.map((level) => Math.fround(Math.abs(level - 0.5)));
-    const main = distances.indexOf(Math.min(...distances));
+    const main = distances.indexOf(minBy(distances));
     const targets: Record<string, SettingMap> = {};
     const trainLevel = async (level: number) => {
       const [mark, name] = [arena.mark(), `quantile ${level}`];
@@ -68,7 +69,7 @@ export const withQuantiles =
       if (i === main) continue;
       const { facts, tensors: own } = await trainLevel(level);
       quantiles[i] = { level, trees: facts.trees, offset: facts.offset };
-      tensors.push(...prefixTensors(quantilePrefix(i), own));
+      pushAll(tensors, prefixTensors(quantilePrefix(i), own));
     }
     // The last run gives the learning curves.
     const result = await trainLevel(levels[main]!);

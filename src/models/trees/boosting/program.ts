@@ -5,7 +5,7 @@
 //
 //   partition the rows ─▶ fill histograms ─▶ reduce-scatter by column ─▶ search ─▶ the best splits, to all ─▶ next level
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { upTo } from '../../../base/lists.ts';
+import { maxBy, minBy, upTo } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { withReplicableSchedule } from '../../../engine/program/internals.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
@@ -168,7 +168,7 @@ function readPartitions({ data, partitions, buffers }: Ctx, cell: number): reado
 const readSizes = (ctx: Ctx, total: Float64Array): State['sizes'] => [
   total[4]!,
   total[5]!,
-  Math.max(...readPartitions(ctx, 7)),
+  maxBy(readPartitions(ctx, 7)),
 ];
 
 /** Measures the sizes of a round's gradients, unless they are known. For ranking, this also computes the gradients. */
@@ -267,9 +267,9 @@ function addExtremes(ctx: Ctx, round: RoundParams): RoundParams {
   return {
     ...round,
     ...(options.loss.kind === 'quantile' && {
-      residuals: [Math.min(...read(4)), Math.max(...read(5))],
+      residuals: [minBy(read(4)), maxBy(read(5))],
     }),
-    ...(options.leafRows && { maxHessian: Math.max(...read(maxHessianCell)) }),
+    ...(options.leafRows && { maxHessian: maxBy(read(maxHessianCell)) }),
   };
 }
 

@@ -1,5 +1,6 @@
 // The precision of the gradients: the kind of the histograms' cells (assembly/trees/cells.ts), and the scales at which
 // gradients and hessians are rounded to integers.
+import { maxBy } from '../../../base/lists.ts';
 import { collective } from '../../../base/collective.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -17,7 +18,7 @@ async function findMaxWeight({ host, world }: Session, data: Samples, at: number
   const weights = host.arena.f32.subarray(at / 4, at / 4 + countLocalRows(data));
   let local = 0;
   for (let row = 0; row < weights.length; row++) local = Math.max(local, weights[row]!);
-  return Math.max(...(await collective(world, 'weights', (comm) => comm.allGather(local))));
+  return maxBy(await collective(world, 'weights', (comm) => comm.allGather(local)));
 }
 
 /** Packed cells take half the cache and half the traffic, so they are used while they suffice. All hosts must call this. */

@@ -1,4 +1,5 @@
 // Cuts a model of boosting after a round.
+import { maxBy } from '../../../base/lists.ts';
 import type { NamedTensor } from '../../store/tensors.ts';
 import { prefixTensors } from '../members.ts';
 import { listQuantileMembers } from '../quantiles.ts';
@@ -8,7 +9,7 @@ type Tensor = Pick<NamedTensor, 'name' | 'shape' | 'values'>;
 
 /** The rounds of the longest ensemble. */
 export const countRounds = (facts: TreesMetadata): number =>
-  Math.max(facts.trees, ...listQuantileMembers(facts).map(({ trees }) => trees)) / facts.outputs;
+  maxBy(listQuantileMembers(facts), ({ trees }) => trees, facts.trees) / facts.outputs;
 
 /** The interval stays around the prediction of all trees, since it was calibrated on their errors. */
 function keepInterval<T extends Tensor>(

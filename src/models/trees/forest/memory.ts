@@ -1,6 +1,7 @@
 // Memory of a forest. Tree sizes are not known in advance, and the worst case is often a hundred times the actual
 // size. So the forest gets up to half of the host's free memory, whatever the number of threads. As many threads grow
 // trees as fit into the rest, each in a buffer that doubles when it is full.
+import { minBy } from '../../../base/lists.ts';
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -88,7 +89,7 @@ export async function agreeOnBudget(
   );
   const all = await collective(session.world, 'forest', (comm) => comm.allGather(localBudget));
   return {
-    forest: Math.min(...all.map(({ forest }) => forest)),
+    forest: minBy(all, ({ forest }) => forest),
     trees: limit.trees,
     growers: all.map(({ growers }) => growers),
   };

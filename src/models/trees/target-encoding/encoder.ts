@@ -5,6 +5,7 @@
 // With one statistic the bins are usually ordered, and trees split at thresholds. Otherwise the bins
 // are frequent categories and clusters of rare ones, and trees split them into sets. The model stores each category's
 // bin (../encodings.ts). Boosting also splits on the categories themselves: blocks.ts.
+import { maxBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { MAX_CODES } from '../../../engine/dataset/schema.ts';
 import { allocateCleared, type Arena } from '../../../engine/memory/arena.ts';
@@ -136,7 +137,7 @@ export function createTargetEncoder(
   const [{ arena }, { binned, width, style }] = [session.host, options];
   const columns = listColumns(data);
   if (columns.length === 0) return undefined;
-  const categories = Math.max(...columns.map(({ count }) => count));
+  const categories = maxBy(columns, ({ count }) => count);
   const shape = describeResponses(data, { categories, isCompact: style === 'compact' });
   for (const column of columns)
     declareColumn(arena, binned, column.column, areBinsOrdered(shape, column, style));

@@ -1,6 +1,6 @@
 // Fits the encodings of all columns. The workers compute (program.ts), each for one column at a time. This thread
 // exchanges the results with the other hosts, which takes time by the categories and not by the rows.
-import { maxBy, upTo } from '../../../base/lists.ts';
+import { maxBy, pushAll, upTo } from '../../../base/lists.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
@@ -145,15 +145,13 @@ export async function fitEncodings(
   const sumResponses = await prepareSums(context, 'responses');
   const columnBytes =
     16 * foldCount * (1 + responses.dimensions) * maxBy(columns, ({ count }) => count);
-  const size = Math.max(
-    1,
-    Math.min(Math.max(...world.threads), Math.floor(batchBytes / columnBytes)),
-  );
+  const size = Math.max(1, Math.min(maxBy(world.threads), Math.floor(batchBytes / columnBytes)));
   const encodings: Encoding[] = [];
   for (let first = 0; first < columns.length; first += size) {
     const [mark, batch] = [arena.mark(), upTo(columns.length).slice(first, first + size)];
-    encodings.push(
-      ...(await encodeBatch(context, fit, { batch, owned: await sumResponses(batch) })),
+    pushAll(
+      encodings,
+      await encodeBatch(context, fit, { batch, owned: await sumResponses(batch) }),
     );
     arena.release(mark);
   }

@@ -83,7 +83,7 @@ export function fitQuantizer(points: Points, maxBins: number, refines = false): 
     cell.error = 0;
     if (sides[0].length === 0 || sides[1].length === 0) continue;
     cell.children = [createCell(points, sides[0]), createCell(points, sides[1])];
-    leaves.splice(leaves.indexOf(cell), 1, ...cell.children);
+    leaves.splice(leaves.indexOf(cell), 1, cell.children[0], cell.children[1]);
   }
   leaves.forEach((leaf, bin) => (leaf.bin = bin));
   return {

@@ -1,5 +1,6 @@
 // Line charts of a run. Curves are labelled at their ends instead of in a legend; the pointer and the arrow keys show
 // the values at any position.
+import { maxBy, minBy } from '../../../base/lists.ts';
 import {
   renderAxes,
   element,
@@ -156,11 +157,11 @@ function drawChart(
   { width, height }: { readonly width: number; readonly height: number },
 ) {
   const isNamed = curves.length > 1;
-  const longest = Math.max(...curves.map((curve) => curveLabel(curve).length));
+  const longest = maxBy(curves, (curve) => curveLabel(curve).length);
   // The names of the curves and of the vertical axis take some 90 pixels.
   const ticks = { x: Math.max(1, (width - 90) / 75), y: height / 40 };
   const { x, y } = buildScales(curves, scales, ticks);
-  const left = 10 + charWidth * Math.max(0, ...y.ticks.map(({ text }) => text.length));
+  const left = 10 + charWidth * maxBy(y.ticks, ({ text }) => text.length, 0);
   const right = width - (isNamed ? 10 + charWidth * longest : 12);
   const box = { width, height, left, right, top: 10, bottom: height - 24 };
   const axes = { x: { scale: x }, y: { scale: y } };
@@ -226,7 +227,7 @@ export function createLineChart(label: string): Chart {
   box.addEventListener('pointermove', ({ clientX }) => {
     const at = clientX - box.getBoundingClientRect().left;
     const distances = stops.map(({ left }) => Math.abs(left - at));
-    showReadout(distances.indexOf(Math.min(...distances)));
+    showReadout(distances.indexOf(minBy(distances)));
   });
   box.addEventListener('pointerleave', () => showReadout(undefined));
   box.addEventListener('keydown', (event) => {

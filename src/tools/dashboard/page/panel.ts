@@ -1,4 +1,5 @@
 // A panel: a title, a chart or table, and a line that explains it. Panels without data are hidden.
+import { maxBy } from '../../../base/lists.ts';
 import type { Run } from '../reading/run.ts';
 import { h, createTableRow, setStyles, createTable, type Child } from '../../../base/page/dom.ts';
 
@@ -82,7 +83,7 @@ export type Bar = {
 
 /** Values as bars: shares of `whole`, or relative to the largest. */
 export function barList(bars: readonly Bar[], whole?: number): HTMLElement {
-  const max = whole ?? Math.max(...bars.map(({ value }) => value), Number.MIN_VALUE);
+  const max = whole ?? maxBy(bars, ({ value }) => value, Number.MIN_VALUE);
   const rows = bars.map(({ name, value, text, warm }) => {
     const width = `${((100 * value) / max).toFixed(1)}%`;
     const bar = setStyles(h('span'), { width, background: `var(--${warm ? 'warm' : 'accent'})` });

@@ -1,4 +1,5 @@
 // Compares several runs: which settings differ, and which run is first to reach an objective that all of them reach.
+import { maxBy, minBy } from '../../../base/lists.ts';
 import { isHigherBetter, listMetrics } from './progress.ts';
 import { metricName } from '../../../models/metrics/progress.ts';
 import { listScores, formatScore } from './result.ts';
@@ -109,7 +110,7 @@ export function findTimesToTarget(runs: readonly NamedRun[], metric: string) {
       return Number.isFinite(value) ? [{ at, cost: sign * value! }] : [];
     }),
   );
-  const target = Math.max(...costs.map((steps) => Math.min(...steps.map(({ cost }) => cost))));
+  const target = maxBy(costs, (steps) => minBy(steps, ({ cost }) => cost));
   const arrivals = costs.map((steps, i) => {
     return { ...runs[i]!, at: steps.find(({ cost }) => cost <= target)!.at };
   });

@@ -1,5 +1,6 @@
 // How many clocks each host is behind the fastest one. A host without work has no lag, although its clock does not
 // advance.
+import { minBy } from '../../../base/lists.ts';
 import type { HostStatus, WorkerStatus } from '../../../engine/program/events.ts';
 
 /** A host's clock at a time. */
@@ -24,7 +25,7 @@ export function sampleClock(
   };
   const working = workers.filter(hasWork);
   const clocks = (working.length > 0 ? working : workers).map(({ clock }) => clock);
-  return { clock: Math.min(...clocks), hasWork: working.length > 0 };
+  return { clock: minBy(clocks), hasWork: working.length > 0 };
 }
 
 type Track = {

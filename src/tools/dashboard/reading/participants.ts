@@ -1,4 +1,5 @@
 // Compares hosts or workers: their speed, and their progress.
+import { minBy } from '../../../base/lists.ts';
 import { msPerClock, type TimeAccount } from './accounts.ts';
 import type { Run } from './run.ts';
 import { findStraggler } from './straggler.ts';
@@ -20,7 +21,7 @@ function listHosts({ accounts: { all }, hosts }: Run): readonly Participant[] {
     const track = hosts.find((one) => one.rank === rank);
     const clocks = track?.status?.workers.map(({ clock }) => clock) ?? [0];
     const identity = { name: `host ${rank}`, host: track?.host ?? '', account };
-    return { ...identity, clock: Math.min(...clocks), isSlow: rank === slowest };
+    return { ...identity, clock: minBy(clocks), isSlow: rank === slowest };
   });
 }
 

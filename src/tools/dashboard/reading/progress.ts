@@ -1,4 +1,5 @@
 // Reported numbers of a run: selects the meaningful ones.
+import { maxBy } from '../../../base/lists.ts';
 import type { Progress } from '../../../engine/program/events.ts';
 import { isCount } from '../../../models/metrics/progress.ts';
 
@@ -63,7 +64,7 @@ export function listMetrics(steps: readonly Step[]): readonly string[] {
     for (const name of Object.keys(values))
       if (!isCount(name, values) && !stepInfoNames.has(name))
         counts.set(name, (counts.get(name) ?? 0) + 1);
-  const maxCount = Math.max(0, ...counts.values());
+  const maxCount = Math.max(0, maxBy(counts.values()));
   const rank = (name: string) => {
     const index = knownMetrics.indexOf(name);
     const count = counts.get(name)!;

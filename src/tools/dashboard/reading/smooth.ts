@@ -1,4 +1,6 @@
 // Smooths a noisy curve.
+import { maxBy, minBy } from '../../../base/lists.ts';
+
 type Point = readonly [x: number, y: number];
 
 const minPoints = 20;
@@ -11,7 +13,7 @@ const windowShare = 1 / 12;
 export function smoothCurve(points: readonly Point[]): readonly Point[] | undefined {
   if (points.length < minPoints) return undefined;
   const ys = points.map(([, y]) => y);
-  const height = Math.max(...ys) - Math.min(...ys);
+  const height = maxBy(ys) - minBy(ys);
   const variation = ys.slice(1).reduce((sum, y, i) => sum + Math.abs(y - ys[i]!), 0);
   if (variation < noiseRatio * height || height === 0) return undefined;
   const maxReach = Math.ceil((windowShare * points.length) / 2);

@@ -1,5 +1,6 @@
 // perpetuum profile kernel --against: compares the times of kernels with another file or commit.
 import { existsSync } from 'node:fs';
+import { pushAll } from '../../../base/lists.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { runInProfiler } from '../process.ts';
@@ -98,7 +99,7 @@ function listSignatures(compiled: CompiledKernels): ReadonlyMap<string, string> 
 /** Times `runCount` runs, each in its own process. */
 async function timeRuns(task: PairTask, runCount: number): Promise<readonly PairRun[]> {
   const runs: PairRun[] = [];
-  while (runs.length < runCount) runs.push(...(await runInProfiler(task, limits.kernelTimesMs)));
+  while (runs.length < runCount) pushAll(runs, await runInProfiler(task, limits.kernelTimesMs));
   return runs;
 }
 

@@ -1,5 +1,6 @@
 // Runs a user's kernel in a lab's memory, on the inputs of a workload: generated.ts or replay.ts.
 import type { SourceMapPayload } from 'node:module';
+import { maxBy } from '../../../base/lists.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { readModule, type Body, type Module } from '../../../engine/wasm/module.ts';
 import { mapSites, findReachable, type SiteMap } from '../../../engine/wasm/sites.ts';
@@ -139,7 +140,7 @@ export function withTrapDiagnosis<T>({ kernel }: Bench, input: Input, measure: (
 /** Mean number of operations for each value that a traced call wrote. */
 export function countTerms({ work, accesses }: TraceAnalysis): number {
   const counts = accesses.filter(({ writes }) => writes).map(({ count }) => count);
-  return work.operations / Math.max(1, ...counts);
+  return work.operations / Math.max(1, maxBy(counts));
 }
 
 /** The first line at which the call of any input accesses memory that was not captured. */

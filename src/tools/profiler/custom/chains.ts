@@ -1,5 +1,6 @@
 // Finds loop-carried dependencies, such as accumulators. A loop with one accumulator pays the latency of an addition
 // in every iteration; with four accumulators it can be four times as fast.
+import { maxBy } from '../../../base/lists.ts';
 import type { Body, Module } from '../../../engine/wasm/module.ts';
 import { isSlow, type ValueType } from '../../../engine/wasm/opcodes.ts';
 import type { Step } from '../../../engine/wasm/sites.ts';
@@ -83,6 +84,6 @@ export function findChains({ bodies }: Module, body: Body, steps: readonly Step[
   return {
     hoistable,
     carried: sums.length,
-    steps: Math.max(0, ...carried.map(({ steps }) => steps)),
+    steps: maxBy(carried, ({ steps }) => steps, 0),
   };
 }

@@ -6,6 +6,7 @@
 // A line's share of its loop's time is only an estimate: processors overlap several lines, the marks add overhead to
 // short lines, and compilers move divisions and square roots to other lines. So the share is reported as a range
 // that covers three estimates: by samples, by instruction count and by arithmetic instructions.
+import { maxBy, minBy } from '../../../base/lists.ts';
 import { isSlow } from '../../../engine/wasm/opcodes.ts';
 import { createRepeater } from '../../../engine/wasm/repeat.ts';
 import { instantiateInLab, type Bench, type Input } from './bench.ts';
@@ -111,8 +112,8 @@ export function computeSiteShares(
     );
     loopSites.forEach((site, i) => {
       const estimates = parts.map((part) => share * part[i]!);
-      const lower = Math.max(0, Math.min(...estimates) - error);
-      const upper = Math.min(1, Math.max(...estimates) + error);
+      const lower = Math.max(0, minBy(estimates) - error);
+      const upper = Math.min(1, maxBy(estimates) + error);
       shares[site] = { share: share * best[i]!, between: [lower, upper], isEstimate };
     });
   }

@@ -5,6 +5,7 @@
 // V8 records source positions only for loads, stores and calls. Other instructions inherit the preceding position.
 import { execFile } from 'node:child_process';
 import type { SourceMapPayload } from 'node:module';
+import { minBy } from '../../../base/lists.ts';
 import { listRevectorizerFlags } from '../../../base/revectorizer.ts';
 import { hostFlags } from '../../../jobs/launcher/fork-host.ts';
 import { readModule } from '../../../engine/wasm/module.ts';
@@ -66,7 +67,7 @@ function parsePrintedCode(text: string): Printed {
   const [, traps = ''] = /^Protected instructions:.*\n.*\n((?: .*\n)+)/m.exec(text) ?? [];
   const landings = [...traps.matchAll(/([\da-f]+)$/gm)].map(([, at = '']) => hex(at));
   const breaks = instructions.filter((_, i) => isStackCheck(instructions[i - 1]?.text));
-  const end = Math.min(...landings, ...breaks.map(jumpTarget));
+  const end = Math.min(minBy(landings), minBy(breaks.map(jumpTarget)));
   const [, table = ''] = /^Source positions:.*\n.*\n((?: .*\n)+)/m.exec(text) ?? [];
   const positions = [...table.matchAll(/([\da-f]+) +(\d+)/g)].map(
     ([, at = '', wasm = '']) => [hex(at), Number(wasm)] as const,

@@ -8,6 +8,7 @@
 // compilers reorder arithmetic. To prevent that, each mark has a fake dependency on the previous line's last result:
 // it writes site | (result & zero), where the zero is opaque to the compiler. V8's own profiler distinguishes
 // functions of WebAssembly, but not lines.
+import { pushAll } from '../../../base/lists.ts';
 import { encodeUnsigned, encodeSigned } from '../../../engine/wasm/bytes.ts';
 import {
   replaceBodies,
@@ -86,15 +87,15 @@ function markBody({ locals, type }: Body, steps: readonly Step[], cell: number):
     const works = isWork(opcode.name, opcode.takes);
     if (startsBlock) [last, result] = [-1, latest];
     if (site !== last && works) {
-      code.push(...mark(site, cell, zero, result), ...barrier(cell, zero));
+      pushAll(code, [...mark(site, cell, zero, result), ...barrier(cell, zero)]);
       last = site;
     }
-    code.push(...bytes);
+    pushAll(code, bytes);
     const [letter] = opcode.gives;
     if (!works || letter === undefined || !awaited.includes(letter)) continue;
     // A copy of the result costs nothing: it stays in its register.
     result = tempResult(letter);
-    code.push(0x22, ...encodeUnsigned(result.local)); // local.tee
+    pushAll(code, [0x22, ...encodeUnsigned(result.local)]); // local.tee
   }
   return { locals: [...locals.slice(type.takes.length), 'i', ...awaited], code };
 }
@@ -130,18 +131,18 @@ function markLoops(
   for (const { instruction } of steps) {
     const { opcode, at, bytes } = instruction;
     const begins = opcode.name === 'loop';
-    if (begins && !outer.has(at)) code.push(...enter(at));
-    code.push(...bytes);
+    if (begins && !outer.has(at)) pushAll(code, enter(at));
+    pushAll(code, bytes);
     if (begins || opcode.name === 'block' || opcode.name === 'if') {
       blocks.push({ before: loop, holdsLoop: begins });
       if (begins) loop = at;
-      if (begins && outer.has(at)) code.push(...enter(at));
-    } else if (opcode.name === 'call') code.push(...enter(loop));
+      if (begins && outer.has(at)) pushAll(code, enter(at));
+    } else if (opcode.name === 'call') pushAll(code, enter(loop));
     else if (opcode.name === 'end') {
       const block = blocks.pop();
       if (!block?.holdsLoop) continue;
       loop = block.before;
-      code.push(...enter(loop));
+      pushAll(code, enter(loop));
       const parent = blocks.at(-1);
       if (parent) parent.holdsLoop = true;
     }

@@ -2,6 +2,7 @@
 // process, since the memory layout of code and data varies between processes and affects the times.
 //
 // Samples measure processor time, so time that goes to other programs does not count.
+import { minBy } from '../../../base/lists.ts';
 import { userConstants } from '../../../engine/memory/layout.ts';
 import { createRepeater } from '../../../engine/wasm/repeat.ts';
 import { processorMs, watchLoad } from '../load.ts';
@@ -97,7 +98,7 @@ function timeInput(bench: Bench, input: Input, maxMs: number): PairTimes | undef
   const counts = versions.map(calibrateCalls);
   if (counts.some(({ ms }) => ms > maxMs)) return undefined;
   // Both versions get the same number of calls: a kernel that changes its data then computes with the same numbers.
-  const times = Math.min(...counts.map((count) => count.calls));
+  const times = minBy(counts, (count) => count.calls);
   const minMs = versions.map(() => Infinity);
   for (let round = 0; round < samples; round++) {
     for (const i of round % 2 === 0 ? [0, 1] : [1, 0]) {

@@ -1,5 +1,6 @@
 // The workload of a kernel with a capture: calls of a real run. Their memory is at its original addresses, so lists of
 // addresses stay valid. Whatever a call changes is restored before the next, so that every call does the same work.
+import { minBy } from '../../../base/lists.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { once } from '../../../base/once.ts';
@@ -53,7 +54,7 @@ function listRegions({ parameters }: Replay, call: CapturedCall): Region[] {
     if (at === undefined) return [];
     const span = spans.findLast((each) => each.at <= at);
     const later = starts.filter((other) => other !== undefined).filter((other) => other > at);
-    const bytes = Math.min(span ? span.at + span.bytes.length : at, ...later) - at;
+    const bytes = Math.min(span ? span.at + span.bytes.length : at, minBy(later)) - at;
     return bytes > 0
       ? [{ name: parameters[i]!.name, at, bytes, isNear: bytes <= dataSizes[0] }]
       : [];

@@ -7,6 +7,7 @@
 // thread ran without interruption.
 
 import { readFileSync } from 'node:fs';
+import { minBy } from '../../../base/lists.ts';
 
 /** Indices of the shared i32 cells: current site, the sampler's start and stop flags, current batch, sample counts. */
 const [siteCell, startedCell, endCell, batchCell, countCells] = [0, 16, 32, 33, 48];
@@ -56,7 +57,7 @@ type Batch = { readonly ms: number; readonly waitedMs: number | undefined };
 
 /** The 1-based indices of the uninterrupted batches. */
 function listUninterrupted(batches: readonly Batch[]): readonly number[] {
-  const shortest = Math.min(...batches.map(({ ms }) => ms));
+  const shortest = minBy(batches, ({ ms }) => ms);
   return batches.flatMap(({ ms, waitedMs }, i) => {
     const isUninterrupted =
       waitedMs === undefined ? ms <= interruptionFactor * shortest : waitedMs <= maxWaitShare * ms;

@@ -1,6 +1,7 @@
 // Sums a kernel's measurements by source line, and prints them as a table: each line with its share of the time, its
 // WebAssembly and its machine code.
 import { basename } from 'node:path';
+import { maxBy, minBy } from '../../../base/lists.ts';
 import type { Share } from './lines.ts';
 import type { MachineCode } from './machine-code.ts';
 import type { SiteStats } from './measure.ts';
@@ -121,8 +122,8 @@ export function sourceTable(
     return { line, text: text[line - 1] ?? '', stats: lines.get(lineKey({ source, line })) };
   });
   const indents = rows.flatMap((row) => (row.text.trim() === '' ? [] : [row.text.search(/\S/)]));
-  const shortened = rows.map((row) => ({ ...row, text: row.text.slice(Math.min(...indents)) }));
-  const width = Math.max(...shortened.map((row) => row.text.length));
+  const shortened = rows.map((row) => ({ ...row, text: row.text.slice(minBy(indents)) }));
+  const width = maxBy(shortened, (row) => row.text.length);
   const body = shortened.map((row, i) => {
     const isFar = i > 0 && row.line > shortened[i - 1]!.line + 1;
     return (isFar ? '      …\n' : '') + rowText(row, width, report);

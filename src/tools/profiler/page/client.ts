@@ -1,4 +1,5 @@
 // The page's script: one flame graph of all or some threads, and a track over time for each thread.
+import { maxBy } from '../../../base/lists.ts';
 import { byId, h, setStyles } from '../../../base/page/dom.ts';
 import type { Frame } from '../../../engine/runtime/meter/thread-profile.ts';
 import { formatTimeSpan } from '../../dashboard/reading/format.ts';
@@ -105,7 +106,7 @@ byId('key').append(...key);
 const lasts = profile.lanes.map(({ beganUs, runs }) =>
   runs.reduce((sum, value, i) => (i % 2 === 0 ? sum : sum + value), beganUs),
 );
-axes.time.measure(Math.max(1, ...lasts));
+axes.time.measure(Math.max(1, maxBy(lasts)));
 drawAll();
 
 folds.addEventListener('change', drawAll);

@@ -1,4 +1,5 @@
 // A chart of grouped bars: one bar per series in each group, with whiskers for the spread over seeds.
+import { maxBy } from '../../../base/lists.ts';
 import { element, renderChart, createPlot, textElement } from '../../../base/chart/frame.ts';
 import { linearScale } from '../../../base/chart/scale.ts';
 import type { Chart, SeriesStyle } from '../figure.ts';
@@ -32,8 +33,8 @@ export function barChart(options: Bars): Chart {
   const ticks = groups.flatMap((text, i) =>
     i % every === 0 ? [{ position: toFraction(i), text }] : [],
   );
-  const max = Math.max(
-    ...series.flatMap(({ values }) => values.flatMap((seedValues) => seedValues ?? [])),
+  const max = maxBy(
+    series.flatMap(({ values }) => values.flatMap((seedValues) => seedValues ?? [])),
   );
   const axes = {
     x: { label: labels[0], scale: { from: 0, to: groups.length, toFraction, ticks } },

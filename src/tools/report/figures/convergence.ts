@@ -1,5 +1,6 @@
 // The objective of the global model against time and against clocks, for three policies, with and without
 // stragglers (Ho et al. 2013, Dai et al. 2015).
+import { maxBy, minBy } from '../../../base/lists.ts';
 import type { SimulatedPolicy } from '../../../jobs/job.ts';
 import { lineChart, type Series } from '../chart/lines.ts';
 import { linearScale, logScale } from '../../../base/chart/scale.ts';
@@ -104,11 +105,11 @@ function draw(settings: ReportSettings, xAxis: XAxis, results: Results): Drawing
   const axes = {
     x: {
       label: xAxis.label,
-      scale: linearScale({ from: 0, to: Math.max(...all.map(({ x }) => x)), ticks: 6 }),
+      scale: linearScale({ from: 0, to: maxBy(all, ({ x }) => x), ticks: 6 }),
     },
     y: {
       label: 'suboptimality',
-      scale: logScale({ from: 0.6 * Math.min(...all.map(({ y }) => y)), to: 0.5 }),
+      scale: logScale({ from: 0.6 * minBy(all, ({ y }) => y), to: 0.5 }),
     },
   };
   const level = { at: near - optimum, name: 'convergence threshold', side: 'below' } as const;

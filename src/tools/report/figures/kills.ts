@@ -1,4 +1,5 @@
 // The objective against time, with and without killed hosts. Both runs should end with the same model.
+import { maxBy, minBy } from '../../../base/lists.ts';
 import { lastItem } from '../../../base/assert.ts';
 import { lineChart } from '../chart/lines.ts';
 import { linearScale } from '../../../base/chart/scale.ts';
@@ -58,11 +59,11 @@ function draw(settings: ReportSettings, results: Results): Drawing {
         title: 'three single-threaded processes',
         x: {
           label: 'seconds since the start',
-          scale: linearScale({ from: 0, to: Math.max(...xs) }),
+          scale: linearScale({ from: 0, to: maxBy(xs) }),
         },
         y: {
           label: 'objective',
-          scale: linearScale({ from: Math.min(...ys), to: Math.max(...ys) }),
+          scale: linearScale({ from: minBy(ys), to: maxBy(ys) }),
         },
         series: runs,
       }),

@@ -1,5 +1,6 @@
 // Time to get near the optimum with essp, relative to bsp, as a function of push time and message latency. In
 // simulation it depends only on their ratio. Runs on real hosts place this machine on the map and check the simulation.
+import { maxBy } from '../../../base/lists.ts';
 import { logScale } from '../../../base/chart/scale.ts';
 import type { SimulatedPolicy } from '../../../jobs/job.ts';
 import { planeChart, type Band } from '../chart/plane.ts';
@@ -164,7 +165,7 @@ const worstByRatio = (all: readonly (readonly RatioResult[])[]): ByRatio =>
   all[0]!.map(({ price: { ratio } }, i) => {
     return {
       ratio,
-      share: Math.max(...all.map((ratios) => medianRange(ratios[i]!.shares).middle)),
+      share: maxBy(all, (ratios) => medianRange(ratios[i]!.shares).middle),
     };
   });
 
@@ -178,8 +179,8 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   const filterScene = (id: Scene['id']) =>
     maps.flatMap(({ scene, seen }) => (scene.id === id ? [seen] : []));
   const [baseline, stalls] = [worstByRatio(filterScene('calm')), filterScene('stalls')[0]];
-  const expensive = Math.max(...baseline.map(({ ratio, share }) => (ratio < 1 ? 0 : share)));
-  const greatest = Math.max(...baseline.map(({ share }) => share));
+  const expensive = maxBy(baseline, ({ ratio, share }) => (ratio < 1 ? 0 : share));
+  const greatest = maxBy(baseline, ({ share }) => share);
   const finding = Number.isFinite(expensive)
     ? `Where a message takes as long as a push or longer, stale reads need at most ${text(expensive)} of the time of bsp`
     : 'Stale reads do not always converge';

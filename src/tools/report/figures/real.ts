@@ -1,5 +1,6 @@
 // Real time on this machine, in addition to the virtual time of the other figures: two host processes, alone and
 // beside a program that keeps a core busy.
+import { maxBy, minBy } from '../../../base/lists.ts';
 import { barChart } from '../chart/bars.ts';
 import {
   seedsText,
@@ -58,7 +59,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   const [alone, ssp] = [share(2, 0), share(1, 0)];
   const beside = quick ? undefined : share(2, 1);
   const objectives = byPolicy.flatMap(({ runs }) => runs.flat().map(({ objective }) => objective));
-  const apart = Math.max(...objectives) / Math.min(...objectives) - 1;
+  const apart = maxBy(objectives) / minBy(objectives) - 1;
   const text = (value: number) => value.toFixed(2);
   const busy =
     beside &&

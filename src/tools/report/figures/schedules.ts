@@ -1,5 +1,6 @@
 // How many updates each schedule needs to reach a fixed duality gap, and the effect of the filter for correlated
 // variables (Lee et al. 2014, Bradley et al. 2011). The task: lasso predicts the year of a speech from its words.
+import { maxBy } from '../../../base/lists.ts';
 import { lineChart } from '../chart/lines.ts';
 import { linearScale, logScale } from '../../../base/chart/scale.ts';
 import { seedsText, splitArgs, type Drawing, type ReportSettings, type Figure } from '../figure.ts';
@@ -120,7 +121,7 @@ function collectLargePhase(
   const curves = runs.map((run, i): Curve => {
     return { seed: settings.seeds[i]!, points: readGapCurve(results, run) };
   });
-  return { curves, diverged, worst: Math.max(...curves.map(({ points }) => points.at(-1)!.y)) };
+  return { curves, diverged, worst: maxBy(curves, ({ points }) => points.at(-1)!.y) };
 }
 
 type LargePhaseResult = ReturnType<typeof collectLargePhase>;
@@ -183,7 +184,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   const axesFor = (runs: readonly Curve[], to: number) => ({
     x: {
       label: 'updates, thousands',
-      scale: linearScale({ from: 0, to: Math.max(...runs.map(last)) }),
+      scale: linearScale({ from: 0, to: maxBy(runs.map(last)) }),
     },
     y: {
       label: 'duality gap, % of the initial objective',

@@ -1,4 +1,5 @@
 // Measured staleness of reads, with ssp and essp under the same bound (Dai et al. 2015).
+import { maxBy } from '../../../base/lists.ts';
 import { barChart } from '../chart/bars.ts';
 import { seedsText, type Drawing, type ReportSettings, type Figure } from '../figure.ts';
 import { findPolicy, type Results } from '../run.ts';
@@ -21,7 +22,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   const histograms = byScene
     .flat()
     .flatMap(({ rows }) => rows.map((row) => row.stalenessHistogram));
-  const longest = Math.max(...histograms.map(({ length }) => length - 1));
+  const longest = maxBy(histograms, ({ length }) => length - 1);
   const lags = Array.from({ length: Math.max(bound, longest) + 2 }, (_, lag) => lag);
   const [baseline, stalls] = byScene.map(([ssp, essp]) => ({ ssp: ssp!.mean, essp: essp!.mean }));
   const text = (value: number) => value.toFixed(1);

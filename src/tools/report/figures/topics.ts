@@ -1,5 +1,6 @@
 // Topic sampling with a rotation schedule (Lee et al. 2014). Many parts are sampled in parallel, each with a stale copy
 // of the topic totals. With one part the sampler is exact.
+import { maxBy, minBy } from '../../../base/lists.ts';
 import { lastItem } from '../../../base/assert.ts';
 import { lineChart, type Series } from '../chart/lines.ts';
 import { linearScale, logScale } from '../../../base/chart/scale.ts';
@@ -57,7 +58,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   const late = drifts
     .slice(1)
     .flatMap(({ runs }) => runs.flatMap(({ points }) => points.slice(-5).map(({ y }) => y)));
-  const apart = Math.max(...ends.map((end) => Math.abs(end.middle / ends[0]!.middle - 1)));
+  const apart = maxBy(ends, (end) => Math.abs(end.middle / ends[0]!.middle - 1));
   const [one, many] = [ends[0], lastItem(ends)];
   const text = (value: number) => value.toFixed(2).replace('-', '−');
   // Scale the y axis without the first fifth of the passes: its steep rise would make all curves look the same.
@@ -65,14 +66,14 @@ function draw(settings: ReportSettings, results: Results): Drawing {
     .flatMap(({ runs }) => runs.flatMap(({ points }) => points))
     .filter(({ x }) => x >= passes / 5)
     .map(({ y }) => y);
-  const heights = { from: Math.min(...likelihoods), to: Math.max(...likelihoods) };
+  const heights = { from: minBy(likelihoods), to: maxBy(likelihoods) };
   const x = { label: 'iterations', scale: linearScale({ from: 0, to: passes }) };
   return {
     finding: `Log-likelihood per token is ${text(many.middle)} with 64 parallel samplers, and ${text(one!.middle)} with one`,
     detail:
       `Median and range over seeds: ${formatMedianRange(many, text)} and ${formatMedianRange(one!, text)}. In the last iterations, the error in a sampler's ` +
       `topic totals is ${offText(late)}, on a scale of 0 to 2. A single sampler has no error.`,
-    holds: apart <= maxError && Math.max(...late) <= maxError,
+    holds: apart <= maxError && maxBy(late) <= maxError,
     charts: [
       lineChart({
         id: 'likelihood',
@@ -114,6 +115,6 @@ export function topicsByRotation(all: ReportSettings): Figure {
 }
 
 const offText = (late: readonly number[]) => {
-  const maxDrift = Math.max(...late);
+  const maxDrift = maxBy(late);
   return maxDrift < 1e-3 ? 'less than 0.001' : `at most ${Number(maxDrift.toPrecision(1))}`;
 };

@@ -1,4 +1,5 @@
 // The workers' side of a pass: each worker solves the rows of its parts.
+import { maxBy } from '../../../../base/lists.ts';
 import type { Range } from '../../../../base/ranges.ts';
 import { SystemError } from '../../../../base/errors.ts';
 import { msg } from '../../../../base/message.ts';
@@ -47,7 +48,7 @@ export function findLongestRow(ctx: Parameters<typeof viewCounts>[0]): number {
     const rule = msg`a ${side} can have at most ${maxRowRatings} ratings with --solver als or ccd`;
     throw new SystemError('ERR_LIMIT', msg`${rule}, got ${maxCount}: use --solver sgd`);
   });
-  return Math.max(...longest);
+  return maxBy(longest);
 }
 
 /** The task of a phase: solve the given factor `blocks` in the rows of `side` (users or items). */

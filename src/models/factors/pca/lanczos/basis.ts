@@ -1,4 +1,5 @@
 // The orthonormal Lanczos basis Q, and the projected matrix: row j of `projected` has the coordinates of C q_j in Q.
+import { computeNorm } from '../../../../base/lists.ts';
 import { createPrng } from '../../../../base/prng.ts';
 import { viewRecord } from '../../../core/solver/buffers.ts';
 import { axpy, clear, dot } from '../../../core/solver/vectors.ts';
@@ -89,7 +90,7 @@ function orthonormalizeBlock(
       axpy(ctx, -overlap, other, column);
       return overlap;
     });
-    const [norm, removed] = [Math.sqrt(dot(ctx, column, column)), Math.hypot(...overlaps)];
+    const [norm, removed] = [Math.sqrt(dot(ctx, column, column)), computeNorm(overlaps)];
     if (norm > dependentShare * (removed + lost[t]!) && state.size + rank < length) {
       isStable &&= norm > Math.max(lost[t]!, stableShare * removed);
       kernels.f64_scale(length, 1 / norm, column.byteOffset);

@@ -13,7 +13,7 @@
 // Products are f32, and those of a random vector are off by a share of the largest eigenvalue. That hides much smaller
 // ones, as when columns have other units. The search then refines: it starts again from its Ritz vectors, which hardly
 // touch the large directions.
-import { maxBy, upTo } from '../../../../base/lists.ts';
+import { computeNorm, maxBy, upTo } from '../../../../base/lists.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import { countEntries } from '../../../core/train/run.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../../core/train/size-estimate.ts';
@@ -144,7 +144,7 @@ function* expandByEstimate(basis: Basis, exactCount: number): TaskSteps<RitzPair
 function estimateGap({ ctx, state }: Basis, pairs: RitzPairs, exactCount: number): number {
   if (ctx.shape.estimate !== 'rounded' || pairs.needsRefinement) return Infinity;
   const measureCorrection = (t: number) =>
-    Math.hypot(...upTo(state.m - exactCount).map((i) => pairs.vectors(exactCount + i, t)));
+    computeNorm(upTo(state.m - exactCount).map((i) => pairs.vectors(exactCount + i, t)));
   return pairs.gap + Math.max(state.gap, roundingGap) * maxBy(upTo(ctx.shape.k), measureCorrection);
 }
 

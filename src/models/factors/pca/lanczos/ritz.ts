@@ -1,4 +1,5 @@
 // The Rayleigh-Ritz step: the best approximations to eigenvectors in the basis, and their errors.
+import { computeNorm, maxBy } from '../../../../base/lists.ts';
 import type { Eigen } from '../../tall.ts';
 import { computeResidual, listBlocks, type Basis } from './basis.ts';
 import { solveGradedEigen } from './graded.ts';
@@ -32,7 +33,7 @@ function readProjected({ ctx, state: { m, capacity } }: Basis): Float64Array {
 
 const measureResiduals = (basis: Basis, eigen: Eigen) =>
   Array.from({ length: basis.ctx.shape.k }, (_, t) =>
-    Math.hypot(...computeResidual(basis, eigen, t)),
+    computeNorm(computeResidual(basis, eigen, t)),
   );
 
 function computeInitialPairs(basis: Basis): RitzPairs {
@@ -44,7 +45,7 @@ function computeInitialPairs(basis: Basis): RitzPairs {
   const noise = productError * Math.abs(values[0]!);
   const relative = (error: number, t: number) => error / Math.max(noise, values[t]!);
   const residuals = measureResiduals(basis, eigen);
-  const gap = Math.max(...residuals.map((norm, t) => (norm > noise ? relative(norm, t) : 0)));
+  const gap = maxBy(residuals.map((norm, t) => (norm > noise ? relative(norm, t) : 0)));
   const floor = relative(noise, residuals.length - 1);
   const needsRefinement = magnitudes !== undefined && gap <= tol && floor > Math.max(tol, minError);
   return { ...eigen, gap: needsRefinement ? floor : gap, needsRefinement };
@@ -82,11 +83,11 @@ function computeRefinedPairs(basis: Basis): RitzPairs {
   };
   const relative = (error: number, t: number) =>
     values[t]! > 0 && error > minError * values[t]! ? Math.min(1, error / values[t]!) : 0;
-  const noise = Math.max(...values.map((_, t) => relative(estimateNoise(t), t)));
+  const noise = maxBy(values.map((_, t) => relative(estimateNoise(t), t)));
   return {
     values,
     vectors: graded.vectors,
-    gap: Math.max(noise, ...measureResiduals(basis, graded).map(relative)),
+    gap: Math.max(noise, maxBy(measureResiduals(basis, graded).map(relative))),
     needsRefinement: noise > basis.ctx.options.tol,
   };
 }
@@ -109,7 +110,7 @@ export function mayHideCopies(basis: Basis, eigen: Eigen, noise = 0): boolean {
   const last = Math.max(values[k - 1]!, productError * values[0]!);
   const endsCluster = (value: number, t: number) => {
     if (!(value > (1 + 2 * tol) * last)) return false;
-    const error = Math.hypot(...computeResidual(basis, eigen, t + state.band - 1)) / value;
+    const error = computeNorm(computeResidual(basis, eigen, t + state.band - 1)) / value;
     return (
       values[t]! <= (1 + 2 * Math.max(noise, Math.min(tol, Math.max(copyShare, error)))) * value
     );

@@ -4,6 +4,7 @@
 //
 // If an operator or an output has no equivalent in this library, the model is refused with the operator's name:
 // nothing is guessed.
+import { maxBy } from '../../../../base/lists.ts';
 import { isErrorType } from '../../../../base/built-ins.ts';
 import { getMessage, throwConfigError, SystemError } from '../../../../base/errors.ts';
 import { msg } from '../../../../base/message.ts';
@@ -54,7 +55,7 @@ function inferInputWidth(
   const rows = attributes.number('transB') === 1 ? width : height;
   const classes = Math.max(1, attributes.numbers('intercepts').length);
   const count = Math.max(
-    ...lists,
+    maxBy(lists),
     columns,
     rows,
     attributes.numbers('coefficients').length / classes,

@@ -1,5 +1,6 @@
 // Converts an ONNX tree ensemble to this library's nodes. Operations after the trees are folded into the leaves, and
 // operations before them into the thresholds.
+import { pushAll } from '../../../../base/lists.ts';
 import { throwConfigError } from '../../../../base/errors.ts';
 import type { FeatureColumn } from '../../../../engine/dataset/schema.ts';
 import { collectTrees, type ForeignTree } from '../../foreign-trees.ts';
@@ -55,7 +56,7 @@ function mergeChain(branch: Branch & { readonly only: readonly number[] }, { rea
     const { column, yes, missingYes } = next;
     const isSame = column === branch.column && yes === branch.yes;
     if (!isSame || missingYes !== branch.missingYes) break;
-    codes.push(...next.only);
+    pushAll(codes, next.only);
     ({ no } = next);
   }
   return { codes, no };

@@ -1,4 +1,5 @@
 // Decides when the dual ascent gives up, and when it measures out of turn. Work and budgets are in full passes over the rows. Pure.
+import { maxBy, minBy } from '../../../../base/lists.ts';
 
 /** The estimated gap after some work. */
 export type Sample = { readonly work: number; readonly gap: number };
@@ -35,8 +36,8 @@ export function exceedsBudget(
   if (last.work > 2 * budget) return true;
   const recent = history.slice((history.length >> 1) - 1);
   // The estimate jumps when shrunk rows return, so the fall is taken between its extremes.
-  const highest = Math.max(...recent.slice(0, recent.length >> 1).map(({ gap }) => gap));
-  const lowest = Math.min(...recent.slice(recent.length >> 1).map(({ gap }) => gap));
+  const highest = maxBy(recent.slice(0, recent.length >> 1), ({ gap }) => gap);
+  const lowest = minBy(recent.slice(recent.length >> 1), ({ gap }) => gap);
   const rate = Math.log(highest / lowest) / (last.work - recent[0]!.work);
   return Math.log(lowest / target) > Math.max(0, rate) * (isSmooth ? slowdown : 1) * budget;
 }

@@ -1,6 +1,6 @@
 // Runs the primal solver (program.ts), and reads its results.
 import { collective } from '../../../../base/collective.ts';
-import { sumBy, upTo } from '../../../../base/lists.ts';
+import { minBy, sumBy, upTo } from '../../../../base/lists.ts';
 import { defaultPartitionCount } from '../../../../base/world.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Session } from '../../../core/model.ts';
@@ -155,7 +155,7 @@ async function chooseLayout(
   const hosts = await collective(world, 'layout', (comm) =>
     comm.allGather({ fits, cells: whole.maxCells }),
   );
-  const maxCells = Math.min(...hosts.map(({ cells }) => cells));
+  const maxCells = minBy(hosts, ({ cells }) => cells);
   return { ...(hosts.every((each) => each.fits) ? preferred : whole), maxCells };
 }
 

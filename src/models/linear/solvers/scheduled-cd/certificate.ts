@@ -9,6 +9,7 @@
 // If l2 is 0, s shrinks θ until no |x_jᵀθ/n| is above l1. With an intercept, Σ θ must be 0. For the squared loss
 // centred columns are enough for that. For the logistic loss, b first moves to its optimum; then θ is scaled down in
 // the class with the larger sum, until both classes balance.
+import { maxBy } from '../../../../base/lists.ts';
 import type { TaskSteps } from '../../../core/solver/solver.ts';
 import type { Problem } from './scheduler.ts';
 import { computeGradient, measureLoss, sumEntropy, type DualPoint } from './worker.ts';
@@ -84,7 +85,7 @@ function* squareCertificate(problem: Problem): TaskSteps<Certificate> {
   const duals = listDualScales(problem, largest / n).map(
     (s) => (-s * products - s * s * loss) / n - computeConjugate(problem, s, n),
   );
-  return { objective: loss / n + computePenalty(problem), dual: Math.max(...duals) };
+  return { objective: loss / n + computePenalty(problem), dual: maxBy(duals) };
 }
 
 function* logisticCertificate(problem: Problem): TaskSteps<Certificate> {

@@ -1,5 +1,6 @@
 // Column access for data that is spilled to a file. Some workers append a column-major copy to the file, and all
 // workers read the columns that they need. For Gram matrices, a few whole partitions are loaded at a time.
+import { minBy } from '../../../../base/lists.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Context, Setup } from '../../../../engine/program/program.ts';
 import { align } from '../../../../engine/memory/address.ts';
@@ -35,7 +36,10 @@ export function countLoaders(
   data: Sizes,
   { partitions, hosts }: Pick<Setup<unknown>, 'partitions' | 'hosts'>,
 ): number {
-  const workers = Math.min(partitions, ...hosts.map(({ first, last }) => last - first));
+  const workers = Math.min(
+    partitions,
+    minBy(hosts, ({ first, last }) => last - first),
+  );
   const capacity = Math.floor(maxResidentBytes / (2 * estimatePartitionBytes(data, partitions)));
   return Math.max(1, Math.min(workers, capacity));
 }

@@ -1,4 +1,5 @@
 // Options, shapes and buffers of the lasso's solver.
+import { maxBy } from '../../../../base/lists.ts';
 import { hostPartitions } from '../../../../base/assignment.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { align } from '../../../../engine/memory/address.ts';
@@ -114,7 +115,7 @@ const minSlots = 512;
 
 function countHostPartitions({ partitions, hosts }: Setup<unknown>): number {
   const shares = hosts.map((_, host) => hostPartitions(hosts, partitions, host));
-  return Math.max(...shares.map(({ first, last }) => last - first));
+  return maxBy(shares, ({ first, last }) => last - first);
 }
 
 function getShape(setup: Setup<LassoOptions>): Shape {

@@ -1,4 +1,5 @@
 // A topic over time: a bar chart by period, and a sparkline.
+import { maxBy } from '../../../../base/lists.ts';
 import { renderAxes, element, createPlot } from '../../../../base/chart/frame.ts';
 import { linearScale } from '../../../../base/chart/scale.ts';
 import { h } from '../../../../base/page/dom.ts';
@@ -76,7 +77,7 @@ export function timeChart(data: PageData, topic: PageTopic): HTMLElement {
 
 /** The shares over time as a sparkline, without an axis. */
 export function sparkline(topic: PageTopic): SVGElement {
-  const max = Math.max(1, ...topic.time);
+  const max = Math.max(1, maxBy(topic.time));
   const step = 60 / Math.max(1, topic.time.length - 1);
   const points = topic.time.map((value, p) => {
     return `${(p * step).toFixed(1)},${(17 - (15 * value) / max).toFixed(1)}`;

@@ -1,6 +1,7 @@
 // Lays out the map's circles. Area shows a topic's size, and position its similarity to others. Circles are then
 // pushed apart until they hardly overlap. Lengths are in thousandths of the map's width.
 // The layout is deterministic.
+import { maxBy, minBy } from '../../../../base/lists.ts';
 import type { Point } from '../similarity.ts';
 import { mapHeight } from './types.ts';
 
@@ -45,8 +46,8 @@ export function layOutCircles(
 ): readonly Circle[] {
   const extent = (coordinate: (point: Point) => number) => {
     const values = points.map(coordinate);
-    const low = Math.min(...values);
-    return { low, size: Math.max(...values) - low || 1 };
+    const low = minBy(values);
+    return { low, size: maxBy(values) - low || 1 };
   };
   const [xs, ys] = [extent(({ x }) => x), extent(({ y }) => y)];
   const circles: MovableCircle[] = points.map(({ x, y }, k) => ({

@@ -1,4 +1,5 @@
 // Queries on the page's data: names, shares, words in order of relevance.
+import { maxBy, minBy } from '../../../../base/lists.ts';
 import { formatPeriodStart } from '../dates.ts';
 import type { PageData, PageTopic } from './types.ts';
 import { relevanceLambda } from '../relevance.ts';
@@ -78,9 +79,9 @@ export function findMostChangedTopic({ topics, periods }: PageData): number | un
       const sum = counts.reduce((part, count, p) => part + count * time[from + p]!, 0);
       return total === 0 ? [] : [sum / total];
     });
-    return Math.max(...means) - Math.min(...means);
+    return maxBy(means) - minBy(means);
   });
-  return changes.indexOf(Math.max(...changes));
+  return changes.indexOf(maxBy(changes));
 }
 
 export const topicShare = (data: PageData, topic: PageTopic): number => topic.total / data.tokens;

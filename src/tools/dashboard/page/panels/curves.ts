@@ -1,4 +1,5 @@
 // Panels with one chart: overfitting, lag and memory of hosts, and the priorities of a dynamic schedule.
+import { maxBy, minBy } from '../../../../base/lists.ts';
 import { computeLags } from '../../reading/lag.ts';
 import type { HostTrack, Run } from '../../reading/run.ts';
 import { smoothCurve } from '../../reading/smooth.ts';
@@ -84,9 +85,9 @@ export const schedulePanel = () =>
   curvesPanel('Schedule', 'Priorities of scheduled variables', ({ phases }) => {
     const withPriorities = phases.filter(({ priorities }) => priorities.length > 0);
     if (withPriorities.length < 2) return undefined;
-    const toPoints = (aggregate: (...all: number[]) => number) =>
+    const toPoints = (aggregate: (values: readonly number[]) => number) =>
       withPriorities
-        .map(({ at, priorities }) => [at, aggregate(...priorities)] as const)
+        .map(({ at, priorities }) => [at, aggregate(priorities)] as const)
         .filter(([, value]) => value > 0);
     const picked = withPriorities.reduce((sum, { size }) => sum + size, 0);
     const rejected = withPriorities.reduce((sum, { rejectedCount }) => sum + rejectedCount, 0);
@@ -94,8 +95,8 @@ export const schedulePanel = () =>
     const because = `${formatPercent(rejected / (picked + rejected))} rejected by the dependency filter`;
     return {
       curves: [
-        { name: 'highest', ink: 'accent', points: toPoints(Math.max) },
-        { name: 'lowest', ink: 'soft', points: toPoints(Math.min) },
+        { name: 'highest', ink: 'accent', points: toPoints(maxBy) },
+        { name: 'lowest', ink: 'soft', points: toPoints(minBy) },
       ],
       scales: { log: true },
       note: `Priorities of the scheduled variables. ${size}; ${because}.`,

@@ -1,4 +1,5 @@
 // Panels with bars: staleness of reads, traffic between hosts, busy rows, and kernels of a profiled run.
+import { maxBy, minBy } from '../../../../base/lists.ts';
 import type { Run } from '../../reading/run.ts';
 import {
   formatByteSize,
@@ -53,7 +54,7 @@ export const stalenessPanel = () =>
     const hasReads = reported.some((reads) => reads.some((count) => count > 0));
     const histograms = hasReads ? reported : [end?.done?.stalenessHistogram ?? []];
     const bound = statuses[0]?.stalenessBound ?? undefined;
-    const longest = Math.max(0, ...histograms.map(({ length }) => length));
+    const longest = maxBy(histograms, ({ length }) => length, 0);
     // With a small bound, show every lag that it allows, even if no read had that lag.
     const allowed = bound !== undefined && bound < maxLagBars ? bound + 1 : 0;
     const count = Math.max(longest, allowed);
@@ -112,7 +113,7 @@ const [maxTables, maxRows] = [3, 5];
 
 /** True if the busiest row has far more updates than the least busy of the listed rows. */
 const hasHotRow = (updates: readonly number[]) =>
-  updates.length > 0 && Math.max(...updates) >= 1.5 * Math.min(...updates);
+  updates.length > 0 && maxBy(updates) >= 1.5 * minBy(updates);
 
 /** Rows of tables with the most updates. */
 export const rowsPanel = () =>

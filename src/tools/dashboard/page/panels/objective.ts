@@ -1,4 +1,5 @@
 // The objective against time, passes or clocks, for one run or several.
+import { maxBy, minBy } from '../../../../base/lists.ts';
 import { firstClockTime } from '../../reading/compare.ts';
 import {
   isHigherBetter,
@@ -78,7 +79,7 @@ function markHostChanges({ changes, steps }: Run, metric: string, axis: Axis): r
 
 function isWide(curves: readonly Curve[]): boolean {
   const ys = curves.flatMap(({ points }) => points.map(([, y]) => y));
-  return ys.length > 0 && Math.min(...ys) > 0 && Math.max(...ys) > wideRange * Math.min(...ys);
+  return ys.length > 0 && minBy(ys) > 0 && maxBy(ys) > wideRange * minBy(ys);
 }
 
 /** `onChange` is called when another axis or metric is selected. */
