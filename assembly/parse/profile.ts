@@ -45,9 +45,11 @@ function textAt(at: usize): DistinctText {
 
 @binding const STATS_BYTES: usize = 432;
 const TEXT_RECORD: usize = offsetof<DistinctText>();
-/** For each entry of a column: 0 f64 its number, or NaN   8 i32 occurrences   12 i32 its spelling, or IS_MISSING */
+/** For each entry of a column: 0 f64 its number, or NaN   8 i32 occurrences   12 i32 its spelling, or IS_MISSING or IS_MARKER */
 @binding const ENTRY_FACTS: usize = 16;
-const IS_MISSING: i32 = -1;
+const IS_MISSING: i32 = -1, IS_MARKER: i32 = -2;
+/** Bits of `asTexts`: the cells of a column that are counted as texts, too. */
+@binding const NUMBER_TEXTS: i32 = 1, MARKER_TEXTS: i32 = 2;
 
 /**
  * Counts (i32) of missing cells and of plain numbers. Among the numbers: FRACTIONS have a decimal point, CODES a
@@ -60,8 +62,8 @@ const IS_MISSING: i32 = -1;
 @binding const DATES: usize = 40, SHORT_YEARS: usize = 44, LIMITS: usize = 48, TIMES: usize = 52, UNRECOGNIZED: usize = 56;
 /** Counts of numbers with another unit, dates per form (dates.ts, 6 × i32), and numbers with the column's unit. */
 @binding const OTHER_UNITS: usize = 60, FORMS: usize = 64, UNIT_POINTS: usize = 88, UNIT_COMMAS: usize = 92, UNIT_EITHERS: usize = 96;
-/** The row (i32) of the column's first date or text, and its number of distinct texts in `texts`. */
-@binding const FIRST_TEXT: usize = 100, TEXTS: usize = 108;
+/** The row (i32) of the column's first date or text; its missing cells that are not empty, such as NA; its distinct texts in `texts`. */
+@binding const FIRST_TEXT: usize = 100, MARKERS: usize = 104, TEXTS: usize = 108;
 /** Flags (i32). MANY: too many texts for the table. DATED: all texts are dates of one form, and `asTexts` is 0. */
 @binding const MANY: usize = 112, DATED: usize = 116;
 /** Bits, i32: 1 a time like 1:02:15, 2 one like 59:30, 4 a unit before its number. */
@@ -241,7 +243,7 @@ function recordText(stats: usize, at: usize, end: usize, occurrences: i32, state
 }
 
 /** Finds which entries of a column are missing, and which are plain numbers. Returns true if any is a number. */
-function classifyEntries(column: usize, field: i32, missing: usize, state: usize, entryFacts: usize): bool {
+function classifyEntries(column: usize, field: i32, missing: usize, listsMarkers: bool, state: usize, entryFacts: usize): bool {
   let hasNumbers = false;
   for (let code = 0, count = countEntries(column); code < count; code++) {
     const entry = locateEntry(column, code), at: usize = load<u32>(entry), end: usize = load<u32>(entry, 4);
@@ -251,7 +253,11 @@ function classifyEntries(column: usize, field: i32, missing: usize, state: usize
     const value: f64 = <u32>load<u8>(at) - 43 <= 14 && at < end && !isMark ? parseNumber(at, end, state) : NaN;
     store<f64>(facts, value);
     store<i32>(facts, 0, 8);
-    store<i32>(facts, value == value ? classifySpelling(at, end, false) : isMark || isMissing(at, end) ? IS_MISSING : 0, 12);
+    let spelling = 0;
+    if (value == value) spelling = classifySpelling(at, end, false);
+    else if (isMark || at == end) spelling = IS_MISSING;
+    else if (!listsMarkers && isMissing(at, end)) spelling = IS_MARKER;
+    store<i32>(facts, spelling, 12);
     if (value == value) hasNumbers = true;
   }
   return hasNumbers;
@@ -389,7 +395,8 @@ function listEntries(
   for (let code = 0, count = countEntries(column); code < count; code++) {
     const entry = locateEntry(column, code), at: usize = load<u32>(entry), end: usize = load<u32>(entry, 4);
     const facts = entryFacts + <usize>code * ENTRY_FACTS, occurrences = load<i32>(facts, 8), isNumber = !isNaN(load<f64>(facts));
-    if (load<i32>(facts, 12) == IS_MISSING) add(stats + MISSING, occurrences);
+    if (load<i32>(facts, 12) == IS_MARKER) add(stats + MARKERS, occurrences);
+    if (load<i32>(facts, 12) < 0) add(stats + MISSING, occurrences);
     else if (occurrences > 0 && (listsNumbers || !isNumber)) {
       if (!isNumber) sketchValue(stats, hashText(at, end, field) * 0x9e3779b97f4a7c15);
       const record = countText(stats, texts, slots, distinctMax, at, end, occurrences);
@@ -406,7 +413,7 @@ function findFirstText(column: usize, entryFacts: usize): i32 {
     const cell = loadCells(column) + (<usize>row << 3), facts = entryFacts + <usize>load<u32>(cell) * ENTRY_FACTS;
     if (!isNaN(load<f64>(cell))) {
       if (loadValueType(column) >= DATE_VALUES) break;
-    } else if (isNaN(load<f64>(facts)) && load<i32>(facts, 12) != IS_MISSING) break;
+    } else if (isNaN(load<f64>(facts)) && load<i32>(facts, 12) >= 0) break;
   }
   return row;
 }
@@ -421,7 +428,7 @@ function clearStats(stats: usize): void {
 /**
  * Collects the statistics of `count` columns, from field `first` on. The cells of an unused column count as missing.
  *
- *   asTexts      a byte for each field: 1 if its numbers are counted as texts, too
+ *   asTexts      a byte for each field: NUMBER_TEXTS and MARKER_TEXTS
  *   missing      a table of further texts that mean a missing value (table.ts), or 0
  *   onlyLists    the texts are counted, but not parsed, so `facts` are incomplete
  *   facts        count × 432 bytes
@@ -437,14 +444,15 @@ export function table_profile(
   store<i32>(texts, 0);
   for (let field = first, stats = facts; field < first + count; field++, stats += STATS_BYTES) {
     const column = columns + <usize>field * COLUMN_BYTES, type = loadValueType(column);
-    const listsNumbers = load<u8>(asTexts + field) != 0, listed = load<i32>(texts);
+    const listsMarkers = (load<u8>(asTexts + field) & MARKER_TEXTS) != 0;
+    const listsNumbers = (load<u8>(asTexts + field) & NUMBER_TEXTS) != 0, listed = load<i32>(texts);
     const listsValues = type >= DATE_VALUES || (type == NUMBER_VALUES && listsNumbers);
     clearStats(stats);
     if (loadCells(column) == 0) {
       store<i32>(stats + MISSING, rows);
       continue;
     }
-    const hasNumbers = classifyEntries(column, field, missing, state, entryFacts) || type == NUMBER_VALUES;
+    const hasNumbers = classifyEntries(column, field, missing, listsMarkers, state, entryFacts) || type == NUMBER_VALUES;
     if (!hasNumbers) countOccurrences(rows, loadCells(column), entryFacts);
     else if (countEntries(column) == 0 && columnAt(column).spellings == 0) recordTypedNumbers(stats, rows, loadCells(column));
     else recordNumbers(stats, rows, column, entryFacts);

@@ -302,7 +302,7 @@ export type ConversionResult = {
   /** What the converted text does not tell. */
   readonly original?: Pick<
     Probe,
-    'values' | 'savedText' | 'arrayTypes' | 'emptyColumns' | 'recordLines'
+    'values' | 'savedText' | 'arrayTypes' | 'emptyColumns' | 'cellTypes' | 'recordLines'
   >;
   /** Original format of the file, for messages: `bzip2`, `windows-1252`. */
   readonly was: string;

@@ -77,6 +77,7 @@ export type ReadingRules = Pick<
   | 'roundedRatio'
   | 'examinesSkippedRows'
   | 'keepsLabelTexts'
+  | 'mergesMarkers'
   | 'ignoresSigns'
   | 'imputesUnreadable'
   | 'keepsUnixTimes'
@@ -90,7 +91,11 @@ export type ReadingRules = Pick<
   | 'keepsColumns'
   | 'legacyTypes'
 > &
-  Pick<CorpusOptions, 'keepsRawWords'> & { readonly ignoresValidationWeights?: boolean };
+  Pick<CorpusOptions, 'keepsRawWords'> & {
+    readonly ignoresValidationWeights?: boolean;
+    /** A warm start does not take the options of its model. */
+    readonly inheritsNoOptions?: boolean;
+  };
 
 /** What an attempt knows of its launch. */
 export type LaunchInfo = {

@@ -47,6 +47,9 @@ export function createClassFinder(
   return (label) => findCategory(indices, label) ?? answers.get(readAnswer(label));
 }
 
-/** True if some of the labels are neither numbers nor answers. Among such names, NA may be one too. */
-export const areNames = (labels: readonly string[]): boolean =>
-  labels.some((label) => Number.isNaN(Number(label)) && !booleanWords.has(label.toLowerCase()));
+const isName = (label: string) =>
+  Number.isNaN(Number(label)) && !booleanWords.has(label.toLowerCase());
+
+/** True if the string NA is a class beside these labels, as a region is. Among numbers or answers it is a missing one. */
+export const allowsNaClass = (labels: readonly string[]): boolean =>
+  labels.length === 0 || labels.some(isName);

@@ -42,6 +42,8 @@ export type Utf8Strings = { readonly bytes: Uint8Array; readonly offsets: Int32A
 
 export const cellTypes = ['string', 'boolean', 'number', 'bigint', 'date'] as const;
 export type CellType = (typeof cellTypes)[number];
+/** By column name, the types that its cells have, other than strings. */
+export type ColumnCellTypes = Readonly<Record<string, readonly CellType[]>>;
 
 /** Dictionary-encoded strings. The dictionary may have duplicates and unused entries. */
 export type StringColumn = {

@@ -7,6 +7,7 @@ import {
   cellTypes,
   type CellType,
   type Column,
+  type ColumnCellTypes,
   type DateColumn,
   type NumberColumn,
   type StringColumn,
@@ -174,6 +175,20 @@ export function simplifyColumn(column: Column, allocate = allocateNewArray): Sim
   if (column.type !== 'int64') return column;
   const values = narrowIntegers(column, allocate);
   return values === undefined ? formatColumn(column) : { type: 'numbers', values };
+}
+
+/** The types that some rows of named columns declare. */
+export function readCellTypes(
+  names: readonly string[],
+  columns: readonly (Column | undefined)[],
+): ColumnCellTypes {
+  const listTypes = (column: SimpleColumn): CellType[] => {
+    if (column.type !== 'strings') return [column.type === 'dates' ? 'date' : 'number'];
+    return Array.from(new Set(column.entryTypes).difference(new Set([0])), (i) => cellTypes[i]!);
+  };
+  return Object.fromEntries(
+    names.map((name, i) => [name, columns[i] ? listTypes(simplifyColumn(columns[i])) : []]),
+  );
 }
 
 /** A column with the same text in all rows; '' is missing. */

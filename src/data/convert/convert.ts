@@ -3,7 +3,8 @@ import { isCompressed } from '../../base/packed-formats.ts';
 import { openBytes, type ByteReader } from '../../base/files/bytes.ts';
 import { readColumnCell, readZonedCell } from '../columns/cells.ts';
 import type { ColumnFile, ColumnReader } from '../columns/source.ts';
-import { compactColumn, repeatText, simplifyColumn } from '../columns/transform.ts';
+import type { ColumnCellTypes } from '../columns/batch.ts';
+import { compactColumn, readCellTypes, repeatText, simplifyColumn } from '../columns/transform.ts';
 import { toDamagedFileError } from './errors.ts';
 import { withTableOutput } from './saved-values.ts';
 import type { ConversionResult, OpenTask } from '../tasks.ts';
@@ -39,9 +40,11 @@ async function convertColumns(task: OpenTask, file: ByteReader): Promise<Convers
   const format = task.wrapping === 'arrow' ? 'arrow' : 'parquet';
   const reader = await openColumnFile(format, { ...task, file });
   const readCell = task.purpose === 'samples' ? readZonedCell : readColumnCell;
+  let cellTypes: ColumnCellTypes | undefined;
   const values = await withTableOutput(task, reader.headings, async (output, save) => {
     for (const chunk of reader.describe().chunks) {
       for await (const { rows, columns } of reader.read(chunk, () => true)) {
+        cellTypes ??= readCellTypes(reader.headings ?? [], columns);
         save?.(
           rows,
           columns.map((column) => compactColumn(simplifyColumn(column ?? repeatText('', rows)))),
@@ -56,7 +59,7 @@ async function convertColumns(task: OpenTask, file: ByteReader): Promise<Convers
     names: true,
     was: format === 'arrow' ? 'Arrow' : 'Parquet',
     notes: [],
-    original: { values, emptyColumns: reader.emptyColumns },
+    original: { values, cellTypes, emptyColumns: reader.emptyColumns },
   };
 }
 

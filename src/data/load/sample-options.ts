@@ -88,8 +88,8 @@ export type SamplesOptions = LoadOptions &
     readonly imputesUnreadable?: boolean | undefined;
     /** Unix times are numbers, not dates. Default: if the model compares rows, and has no labels. */
     readonly keepsUnixTimes?: boolean | undefined;
-    /** For a program's table: its source marks a missing label with null, so the string NA may be a class. */
-    readonly hasNullLabels?: boolean | undefined;
+    /** Markers such as NA are no categories of a feature, even in a source with types. */
+    readonly mergesMarkers?: boolean | undefined;
     /** Rows of weight 0 stay, the weights' column stays as zeros, and the weights keep their scale. */
     readonly keepsWeightLayout?: boolean | undefined;
     /** The training set, when loading data for a trained model. */

@@ -8,6 +8,8 @@ import { NUMBER_VALUES } from '../../engine/memory/bindings/parse/columns.ts';
 import {
   DistinctText,
   ENTRY_FACTS,
+  MARKER_TEXTS,
+  NUMBER_TEXTS,
   STATS_BYTES,
 } from '../../engine/memory/bindings/parse/profile.ts';
 import { formatDateCell } from '../convert/tables/cells.ts';
@@ -172,7 +174,8 @@ function profileBatch(batch: StagedBatch, rules: ProfileRules): void {
     slots: allocate((4 * rows + 4) * 4),
   };
   arena.wipe(buffers.asTexts, fields);
-  for (const field of rules.asTexts) arena.u8[buffers.asTexts + field] = 1;
+  for (const field of rules.asTexts) arena.u8[buffers.asTexts + field] = NUMBER_TEXTS;
+  for (const field of rules.withMarkers ?? []) arena.u8[buffers.asTexts + field]! |= MARKER_TEXTS;
   const [isFirst, onlyLists] = [done.profile === undefined, rules.counting ? 1 : 0];
   const { facts, firstNonNumeric, textCounts } = (done.profile ??= {
     // Shared memory is not copied again when it is posted to another thread.

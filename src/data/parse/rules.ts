@@ -139,6 +139,8 @@ export type ProfileRules = ColumnRules & {
   readonly kind: 'profile';
   /** Columns whose numbers are also counted as texts. */
   readonly asTexts: readonly number[];
+  /** Columns in which markers such as NA are texts, and not missing cells. */
+  readonly withMarkers?: readonly number[];
   /** Maximum number of distinct texts kept per column and batch. */
   readonly distinctMax: number;
   /** The texts of one hash bucket go into the counter of their column (value-counts.ts), and none is reported. */

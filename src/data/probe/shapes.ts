@@ -1,4 +1,5 @@
 // Results of a probe: the format of a file, and the structure of its lines.
+import type { ColumnCellTypes } from '../columns/batch.ts';
 import type { LogicalType } from '../cells/logical-types.ts';
 import type { SavedText, SavedValues, TypedTable } from '../columns/source.ts';
 import type { SkippedRows } from '../../base/row-counts.ts';
@@ -180,6 +181,8 @@ export type Probe = {
   readonly arrayTypes?: readonly LogicalType[] | undefined;
   /** Columns of a typed file that have no values, and that other files may have as nested columns. */
   readonly emptyColumns?: readonly string[] | undefined;
+  /** Set for JSON, Parquet and Arrow: by column name, the types of its cells other than strings. */
+  readonly cellTypes?: ColumnCellTypes | undefined;
   /** Set if the text was converted from JSON, and still has a line for each record. */
   readonly recordLines?: RecordLines | undefined;
 };

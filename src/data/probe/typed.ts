@@ -6,6 +6,7 @@ import type { Range } from '../../base/ranges.ts';
 import { readColumnCell } from '../columns/cells.ts';
 import { readFields, withColumnReader } from '../columns/read.ts';
 import type { ColumnReader, RowChunk, TypedTable } from '../columns/source.ts';
+import { readCellTypes } from '../columns/transform.ts';
 import { formatCsvRow } from '../convert/tables/cells.ts';
 import { sampleColumn } from '../offsets/fit.ts';
 import type { ChunksTask, ExcerptTask, TypedProbeTask } from '../tasks.ts';
@@ -117,6 +118,18 @@ async function confirmNarrow(
   });
 }
 
+/** A file declares the type of each column, so its first row tells them. */
+async function probeCellTypes(reader: ColumnReader, { format, chunks, sources }: TypedTable) {
+  if (format !== 'parquet' && format !== 'arrow') return undefined;
+  const names = sources?.map(({ name }) => name) ?? reader.headings ?? [];
+  for (const part of clipChunks(chunks, { first: 0, last: 1 })) {
+    const chunk = { ...part, isSample: true };
+    for await (const { fields } of readFields(reader, { sources, chunk }, () => true))
+      return readCellTypes(names, fields);
+  }
+  return {};
+}
+
 function describeBatches({ batches }: NonNullable<TypedProbeTask['table']>) {
   let rows = 0;
   const chunks = batches.map((batch): RowChunk => {
@@ -189,6 +202,7 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
       return {
         ...samples,
         dataLine,
+        cellTypes: await probeCellTypes(reader, table),
         shape: { ...shape, ...confirmed, ...given?.origin?.shape },
         ...(given?.origin?.isTexts && { isTexts: true }),
       };

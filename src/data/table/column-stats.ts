@@ -18,6 +18,8 @@ const WORDS = STATS_BYTES / 4;
 /** Offsets of the counts in a record, in 4-byte words. */
 const counts = {
   missing: offsets.MISSING / 4,
+  /** The missing cells that have a marker, such as NA. */
+  markers: offsets.MARKERS / 4,
   /** Plain numbers, and how many of them have a point that cannot be a thousands separator. */
   numbers: offsets.NUMBERS / 4,
   fractions: offsets.FRACTIONS / 4,
@@ -232,6 +234,7 @@ function addTexts(to: StatsRecords, from: StatsRecords, at: number): void {
 export function mergeStatsRecords(to: StatsRecords, from: StatsRecords): void {
   for (let at = 0; at < to.i32.length; at += WORDS) {
     to.i32[at + counts.missing]! += from.i32[at + counts.missing]!;
+    to.i32[at + counts.markers]! += from.i32[at + counts.markers]!;
     to.i32[at + statsWord.many]! |= from.i32[at + statsWord.many]!;
     orWords(to.i32, from.i32, at + SKETCH, at + SKETCH + SKETCH_WORDS - 1);
     // Most columns have nothing but numbers.

@@ -1,5 +1,7 @@
 // Loads CSV files: tables of plain numbers in one pass (plain.ts), all other tables after a full examination (load.ts).
 import { toFault } from '../../base/errors.ts';
+import { omitUndefined } from '../../base/optional-fields.ts';
+import type { ColumnRef } from '../../engine/dataset/schema.ts';
 import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
 import { gatherShards, type Session } from '../load/session.ts';
 import { isMissingLabel } from '../missing.ts';
@@ -111,6 +113,16 @@ function addRowColumns(options: SamplesOptions): SamplesOptions {
   return { ...options, table: { ...table, columns } };
 }
 
+/** The types that the files declare for the targets; undefined for text. */
+function findLabelTypes(probes: Probes, { schema }: LoadedSamples): Samples['labelTypes'] {
+  const declared = probes.flatMap(({ cellTypes }) => (cellTypes ? [cellTypes] : []));
+  if (schema === undefined || declared.length === 0) return undefined;
+  const targets = schema.targets ?? (schema.label ? [schema.label] : []);
+  const listTypes = ({ name, at }: ColumnRef) =>
+    new Set(declared.flatMap((types) => types[schema.named ? name : at] ?? []));
+  return Object.fromEntries(targets.map((target) => [target.name, [...listTypes(target)]]));
+}
+
 export async function loadCsv(
   session: Session,
   probes: Probes,
@@ -134,5 +146,6 @@ export async function loadCsv(
     (await loadPlain(session, probes, options)) ?? (await loadTable(session, marked, examined));
   const label = describeLabelChoice(first, samples, options);
   const warnings = [...warnOfGuessedLabel(first, label), ...samples.warnings];
-  return { ...samples, ...(label !== undefined && { label }), warnings };
+  const labelTypes = findLabelTypes(probes, samples);
+  return { ...samples, ...omitUndefined({ label, labelTypes }), warnings };
 }

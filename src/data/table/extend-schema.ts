@@ -18,7 +18,7 @@ import type { ColumnStats } from './column-stats.ts';
 import { DEFAULT_MAX_CATEGORIES } from './infer-column.ts';
 import { addLateColumns, listCandidates, selectFilled } from './late-columns.ts';
 import { matchSchema } from './match.ts';
-import { asCsvShape, profileDataRows, profileTable } from './profile.ts';
+import { asCsvShape, keepsMarkers, profileDataRows, profileTable } from './profile.ts';
 import {
   featureWidth,
   hasRecurringValues,
@@ -188,7 +188,13 @@ async function extendFeatures(
   const grows = (feature: FeatureColumn, i: number) => fields[i]! >= 0 && canGrow(feature);
   if (!schema.features.some(grows)) return schema.features;
   const asTexts = fields.filter((field, i) => field >= 0 && isCategorical(schema.features[i]!));
-  const profileOptions = { asTexts, distinctMax: limits.categoriesMax, codes: options.codes };
+  const withMarkers = keepsMarkers(session, probes, options) ? asTexts : [];
+  const profileOptions = {
+    asTexts,
+    withMarkers,
+    distinctMax: limits.categoriesMax,
+    codes: options.codes,
+  };
   const profiled = await profileDataRows(session, probes, profileOptions);
   const columns = fields.map((field) => profiled.columns[field]!);
   const features: FeatureColumn[] = [];

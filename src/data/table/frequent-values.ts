@@ -24,6 +24,8 @@ type Request = {
   /** The number of values to keep of each column. */
   readonly limit: number;
   readonly codes: readonly string[];
+  /** Markers such as NA are values. */
+  readonly listsMarkers?: boolean;
 };
 
 /** `values`: the most frequent first. `readCounts` maps them to their counts, which takes much longer than listing them. */
@@ -56,13 +58,20 @@ async function countPasses(session: Session, columns: readonly ColumnStats[]): P
 async function countBucket(
   session: Session,
   probes: Probes,
-  { columns, limit, codes, ...pass }: Request & Readonly<Record<'bucket' | 'buckets', number>>,
+  {
+    columns,
+    limit,
+    codes,
+    listsMarkers,
+    ...pass
+  }: Request & Readonly<Record<'bucket' | 'buckets', number>>,
 ) {
   const [{ arena }, hosts] = [session, countOwners(session)];
   const mark = arena.mark();
   const counters = new Map(columns.map(({ at }) => [at, allocateStruct(arena, IdTable, {})]));
   const plans = await planProfile(session, probes, {
     asTexts: [...counters.keys()],
+    withMarkers: listsMarkers ? [...counters.keys()] : [],
     skipped: upTo(asCsvShape(probes[0]).fields).filter((at) => !counters.has(at)),
     distinctMax: 2 ** 31 - 1,
     counting: { counters, ...pass },

@@ -5,7 +5,7 @@ import { msg, type Message } from '../../base/message.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
 import type { InferTargetKind, SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
-import { isNa, isMissingLabel } from '../missing.ts';
+import { isNa, isMissing, isMissingLabel } from '../missing.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
 import { parseMissingCodes } from './codes.ts';
@@ -24,7 +24,7 @@ import { skipRepeatedHeaders, type TableProfile } from '../tidy/repeated-headers
 import { collectParsedTexts, chooseTextLimits } from './derived-features.ts';
 import { buildSchema } from './plan.ts';
 import type { FieldMapping, LabelPlan, WordMapping } from './field-mapping.ts';
-import { profileDataRows, profileTable, asCsvShape } from './profile.ts';
+import { hasNulls, keepsMarkers, profileDataRows, profileTable, asCsvShape } from './profile.ts';
 import { describeDroppedColumns } from './reasons.ts';
 import type { CellFormat, Schema } from '../../engine/dataset/schema.ts';
 import { listFixedLists } from '../../engine/dataset/vector-columns.ts';
@@ -34,7 +34,7 @@ import { fitTableOffsets } from './offsets.ts';
 import { checkLists, markVectors } from './vectors.ts';
 import { findTemplate } from './template.ts';
 import { borrowClass } from '../../base/constant-target.ts';
-import { areNames } from '../cells/answers.ts';
+import { allowsNaClass } from '../cells/answers.ts';
 
 /** A table's schema, and how to read this file with it. */
 export type TableSchemaPlan = {
@@ -114,7 +114,13 @@ async function inferTargets(
     const rule = msg`--ignore-case supports only one target`;
     throw new SystemError('ERR_CONFIG', msg`${rule}, and --label names ${targets.length}`);
   }
-  const profileOptions = { asTexts: targets, distinctMax: limits.categoriesMax, codes };
+  const withMarkers = keepsMarkers(session, probes, options) ? targets : [];
+  const profileOptions = {
+    asTexts: targets,
+    withMarkers,
+    distinctMax: limits.categoriesMax,
+    codes,
+  };
   const listed = await profileTable(session, probes, profileOptions);
   const fixedKind = {
     kind: labels === 'number' ? ('number' as const) : ('class' as const),
@@ -131,7 +137,10 @@ async function inferTargets(
     keepsLabelTexts: options.keepsLabelTexts || table.ignoreCase === false,
   };
   const first = countFeatureColumns(schema);
-  const profiles = targets.map((at) => ({ column: columns[at]!, listed: listed[at]! }));
+  const profiles = targets.map((at) => ({
+    column: columns[at]!,
+    listed: dropMarkers(listed[at]!),
+  }));
   const inferred = profiles.map((one, i) => inferTarget(one, first + i, hints));
   const classes = inferred.map(({ categories = [] }) => categories);
   const complete = inferred.map((target, i) => {
@@ -163,23 +172,28 @@ function isIntegerTarget(column: ColumnStats | undefined, options: SamplesOption
   return isNumericLabel(least, largest);
 }
 
-/** The markers of missing values that are labels for a model with these classes. */
-const findMarkerClasses = (classes: readonly string[] = []) => ({
+/** The markers of missing values that are labels for a model with these classes. `batch`: labels that it will learn. */
+const findMarkerClasses = (classes: readonly string[] = [], batch?: ColumnStats) => ({
   everyText: classes.some((name) => isMissingLabel(name) && !isNa(name)),
-  keepsNa: classes.some(isNa),
+  keepsNa: classes.some(isNa) || (batch !== undefined && hasNaClass(batch, classes)),
 });
 
-/** True if the label NA is a class, such as a region: the source has null for a missing one, and the others are names. */
-function hasNaClass(
-  { texts }: Session,
-  { path, typed }: Probe,
-  { label, judged }: InferredTable,
-  { hasNullLabels, keepsLabelTexts }: SamplesOptions,
-): boolean {
-  const isTypedFile =
-    /parquet|arrow/.test(typed?.format ?? '') || texts.of(path).table?.tidy === false;
-  if (label === undefined || keepsLabelTexts || !(hasNullLabels ?? isTypedFile)) return false;
-  return areNames([...label.texts.keys()]) && /^(category|out)$/.test(judged.get(label.at)!.kind);
+/** True if the label NA may be a class: the source has another way to say that a label is missing. */
+function declaresLabels(session: Session, probe: Probe, options: SamplesOptions): boolean {
+  const isConverted = session.texts.of(probe.path).table?.tidy === false;
+  return options.keepsLabelTexts !== true && (isConverted || hasNulls(session, probe));
+}
+
+/** `known`: the classes of a model that the labels are added to. */
+const hasNaClass = ({ texts, numbers }: ColumnStats, known: readonly string[] = []): boolean =>
+  allowsNaClass([...known, ...texts.keys(), ...(numbers > 0 ? ['0'] : [])]);
+
+/** The profile of a target without its markers, except an NA that is a class. */
+function dropMarkers(listed: ColumnStats): ColumnStats {
+  const labels = [...listed.texts].filter(([text]) => !isMissing(text));
+  const keepsNa = allowsNaClass(labels.map(([text]) => text));
+  const classes = [...listed.texts].filter(([text]) => keepsNa && isNa(text));
+  return { ...listed, texts: new Map([...labels, ...classes]) };
 }
 
 /** Determines the columns of a training set, and how its files are read. */
@@ -223,7 +237,10 @@ export async function inferSchema(
   const schema = await inferTargets(session, probes, inferred, marked.schema, options);
   const known = findMarkerClasses(options.template?.classes);
   const everyText = known.everyText || uses.forcedKind(column?.at ?? -1) === 'categorical';
-  const keepsNa = known.keepsNa || hasNaClass(session, first, inferred, options);
+  const isNamed =
+    column !== undefined && /^(category|out)$/.test(inferred.judged.get(column.at)!.kind);
+  const keepsNa =
+    known.keepsNa || (isNamed && declaresLabels(session, first, options) && hasNaClass(column));
   const hints = { locale, everyText, keepsNa, path: first.path, table };
   const label = column && planLabel(column, labels, hints);
   const { group } = uses;
@@ -297,7 +314,8 @@ export async function applySchema(
   // New rows may have an empty column where the training data had the labels.
   const target =
     labelColumn && (compared || countPresent(labelColumn) > 0) ? labelColumn : undefined;
-  const markers = findMarkerClasses(options.like?.classes);
+  const addsClasses = options.extend === true && declaresLabels(session, first, options);
+  const markers = findMarkerClasses(options.like?.classes, addsClasses ? target : undefined);
   const form = schema.label?.name === target?.name ? schema.label?.form : undefined;
   const label = target && planLabel(target, labels, { locale, path: first.path, form, ...markers });
   const group = findGroupColumn(columns, options, label?.at);
@@ -313,9 +331,7 @@ export async function applySchema(
   const mapping = completeMapping(profiled, partial, !compared);
   const read = compared || options.extend ? mapping : { ...mapping, label: undefined };
   if (schema.recordsStrays && !options.isSplitPart) checkFormatChanges(read, columns, file);
-  const forms = prefixWithPath(
-    first,
-    warnOfFormatChanges(mapping, columns, { trained: schema, current: locale }),
-  );
+  const changes = warnOfFormatChanges(mapping, columns, { trained: schema, current: locale });
+  const forms = prefixWithPath(first, changes);
   return { schema, mapping, columns, notes: matched.notes, doubts: [...matched.doubts, ...forms] };
 }

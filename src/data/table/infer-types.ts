@@ -25,7 +25,7 @@ import { formatColumnName, isRowIdName } from './names.ts';
 import { inferLocale, warnOfDroppedNumbers, warnOfThousands } from './numbers.ts';
 import type { TableProfile } from '../tidy/repeated-headers.ts';
 import { mayHaveParts, MAX_LISTED_TEXTS } from './derived-features.ts';
-import { profileDataRows, asCsvShape } from './profile.ts';
+import { keepsMarkers, profileDataRows, asCsvShape } from './profile.ts';
 import { isProse } from './reasons.ts';
 import { areLongCodes, mayHaveLongCodes } from './offsets.ts';
 import { checkTimeZone } from './time-zones.ts';
@@ -183,6 +183,37 @@ async function profileParsedColumns(
   return parsed.length === 0 ? first : profile(MAX_LISTED_TEXTS, parsed);
 }
 
+/** Indices of the features whose markers are categories, if the source has null: all that hold no numbers, dates or words. */
+function findMarkedColumns(
+  columns: readonly ColumnStats[],
+  types: ReadonlyMap<number, ColumnType>,
+  uses: Uses,
+) {
+  const isCategorical = (type: ColumnType) =>
+    type.kind === 'out' ? type.why === 'empty' : type.kind === 'category' || type.kind === 'truth';
+  return findIndices(
+    columns,
+    ({ markers }, at) =>
+      markers > 0 &&
+      !uses.isPredicted(at) &&
+      uses.forcedKind(at) !== 'numeric' &&
+      isCategorical(types.get(at)!),
+  );
+}
+
+const isUnlisted = (type: ColumnType) => type.kind === 'category' && type.categories === undefined;
+
+/** The options that decide column types. */
+function collectTypeRules(session: Session, options: SamplesOptions) {
+  const { splitsTagsIntoWords, hasRatingIds, isIncremental } = options;
+  const {
+    ignoresSigns,
+    keepsUnixTimes = options.comparesRows === true && options.labels === 'none',
+  } = options;
+  const rules = { splitsTagsIntoWords, hasRatingIds, isIncremental, ignoresSigns, keepsUnixTimes };
+  return { ...options.table, ...rules, keepsPositions: session.keepsPositions };
+}
+
 /** Profiles a table and infers its column types. `needsCodeCheck` selects columns to re-read for codes such as 999. */
 export async function inferTable(
   session: Session,
@@ -190,13 +221,7 @@ export async function inferTable(
   options: SamplesOptions,
   needsCodeCheck = mayHaveCode,
 ): Promise<InferredTable> {
-  const { splitsTagsIntoWords, hasRatingIds, isIncremental, distinctValuesMax } = options;
-  const {
-    ignoresSigns,
-    keepsUnixTimes = options.comparesRows === true && options.labels === 'none',
-  } = options;
-  const rules = { splitsTagsIntoWords, hasRatingIds, isIncremental, ignoresSigns, keepsUnixTimes };
-  const table = { ...options.table, ...rules, keepsPositions: session.keepsPositions };
+  const table = collectTypeRules(session, options);
   const [[first], codes] = [probes, parseMissingCodes(table.missingValues)];
   checkTimeZone(table.timeZone);
   const template = openTemplate(first, options);
@@ -207,16 +232,22 @@ export async function inferTable(
   let inferred = inferColumnTypes(profiled.columns, first, table, uses);
   // Categorical columns whose texts were not all listed take another pass.
   const unlisted = [...inferred.judged].flatMap(([at, type]) =>
-    !isPredicted(at) && type.kind === 'category' && type.categories === undefined ? [at] : [],
+    !isPredicted(at) && isUnlisted(type) ? [at] : [],
   );
   const long = findLongCodeColumns(profiled.columns, inferred.judged, uses, options);
-  if (unlisted.length + long.length > 0) {
+  const listsMarkers = keepsMarkers(session, probes, options);
+  const marked = listsMarkers ? findMarkedColumns(profiled.columns, inferred.judged, uses) : [];
+  if (unlisted.length + long.length + marked.length > 0) {
     if ((table.categorical ?? []).length > 0) distinctMax = limits.categoriesMax;
     const asTexts = [...unlisted, ...long];
-    const unlimited = [...initial.parsed, ...asTexts];
-    profiled = await profileDataRows(session, probes, { asTexts, distinctMax, codes, unlimited });
+    const unlimited = [...initial.parsed, ...asTexts, ...marked];
+    const listing = { asTexts, withMarkers: marked, distinctMax, codes, unlimited };
+    profiled = await profileDataRows(session, probes, listing);
     inferred = inferColumnTypes(profiled.columns, first, table, uses);
-    for (const at of unlisted) {
+    for (const at of [
+      ...unlisted,
+      ...marked.filter((at) => isUnlisted(inferred.judged.get(at)!)),
+    ]) {
       const type = finalizeCategories(profiled.columns[at]!, uses, distinctMax - 1, first.path);
       inferred.judged.set(at, type);
     }
@@ -225,7 +256,8 @@ export async function inferTable(
   }
   const { judged: types, locale, notes } = inferred;
   if (!template) useOnlyTextColumn(profiled.columns, types, uses);
-  const findings = { types, uses, distinctValuesMax, fixed: template && unlisted };
+  const { distinctValuesMax } = options;
+  const findings = { types, uses, distinctValuesMax, listsMarkers, fixed: template && unlisted };
   if (template || (options.manyCategories ?? false) !== false)
     profiled = await admitManyCategories(session, probes, { ...findings, profiled, codes });
   const { columns } = profiled;

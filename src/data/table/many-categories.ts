@@ -68,6 +68,8 @@ type Findings = Pick<SamplesOptions, 'distinctValuesMax'> & {
   readonly types: Map<number, ColumnType>;
   readonly uses: ColumnUses;
   readonly codes: readonly string[];
+  /** See `keepsMarkers`. */
+  readonly listsMarkers: boolean;
   /** With a template: its categorical columns. They are admitted whatever their values are, and no others. */
   readonly fixed: readonly number[] | undefined;
 };
@@ -76,7 +78,15 @@ type Findings = Pick<SamplesOptions, 'distinctValuesMax'> & {
 export async function admitManyCategories(
   session: Session,
   probes: Probes,
-  { profiled, types, uses, codes, distinctValuesMax: valuesMax = Infinity, fixed }: Findings,
+  {
+    profiled,
+    types,
+    uses,
+    codes,
+    listsMarkers,
+    distinctValuesMax: valuesMax = Infinity,
+    fixed,
+  }: Findings,
 ): Promise<TableProfile> {
   const candidates = profiled.columns.filter((column) =>
     fixed
@@ -85,8 +95,11 @@ export async function admitManyCategories(
   );
   if (candidates.length === 0) return profiled;
   // Repeated headers are missing from the profile, but not from the counts of another pass.
-  const unlisted = candidates.filter((column) => !isListed(column) || profiled.noRows.size > 0);
-  const request = { columns: unlisted, limit: limits.categoriesMax, codes };
+  const unlisted = candidates.filter(
+    (column) =>
+      !isListed(column) || (listsMarkers && column.markers > 0) || profiled.noRows.size > 0,
+  );
+  const request = { columns: unlisted, limit: limits.categoriesMax, codes, listsMarkers };
   const frequent =
     unlisted.length > 0 ? await findFrequentValues(session, probes, request) : undefined;
   const admitted = new Set(candidates);

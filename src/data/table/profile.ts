@@ -19,6 +19,21 @@ import { upTo } from '../../base/lists.ts';
 
 export const asCsvShape = (probe: Probe) => probe.shape as CsvShape;
 
+/**
+ * True if the source has types, and so null for a missing value: a program's rows, JSON, Parquet and Arrow. Its strings need no
+ * markers, so NA is a category like any other. A column of numbers or dates still reads it as missing.
+ */
+export function hasNulls({ tables }: Session, { path, typed, cellTypes }: Probe): boolean {
+  const table = tables.get(path);
+  if (table === undefined)
+    return cellTypes !== undefined || /parquet|arrow/.test(typed?.format ?? '');
+  return table.origin === undefined || table.origin.isTyped === true;
+}
+
+/** True if the markers in a categorical feature are categories. */
+export const keepsMarkers = (session: Session, [first]: Probes, options: SamplesOptions): boolean =>
+  options.mergesMarkers !== true && hasNulls(session, first);
+
 /** A file shares the rules of the one before if their lines have the same format. */
 export function createTablePlans(
   probes: Probes,
@@ -35,7 +50,7 @@ export function createTablePlans(
   });
 }
 
-type ProfileOptions = Pick<ProfileRules, 'counting' | 'finite'> & {
+type ProfileOptions = Pick<ProfileRules, 'counting' | 'finite' | 'withMarkers'> & {
   readonly asTexts: readonly number[];
   /** Columns whose cells are not examined. They count as missing. */
   readonly skipped?: readonly number[];

@@ -172,6 +172,8 @@ export type Samples = LabelScaling & {
   readonly base: number;
   /** Label texts in class order: by value if all are numbers, else by text. */
   readonly classes: readonly string[];
+  /** By target column, the types other than strings that its file declares. */
+  readonly labelTypes?: Readonly<Record<string, readonly string[]>>;
   /** Classes of these rows that the training data lacks. */
   readonly unknownClasses?: readonly string[];
   /** The positive class of a training set. */

@@ -45,6 +45,8 @@ const readingChanges = [
   'namedEncodings',
   // Stop words and vocabularies are normalized as texts are, and elided articles are dropped.
   'normalizedWords',
+  // In a source with types, markers such as NA are categories.
+  'markerCategories',
 ] as const;
 
 export type Change = (typeof trainingChanges | typeof readingChanges)[number];
@@ -90,7 +92,8 @@ function upgradeReading(
     ...(predates('unreadableCells') && { ignoresSigns: true, imputesUnreadable: true }),
     ...(predates('unixTimes') && { keepsUnixTimes: false }),
     ...(predates('numberedParts') && { keepsUnnamedParts: true }),
-    ...(predates('normalizedWords') && { keepsRawWords: true }),
+    ...(predates('normalizedWords') && { keepsRawWords: true, inheritsNoOptions: true }),
+    ...(predates('markerCategories') && { mergesMarkers: true }),
     ...(predates('skipRules') && { examinesSkippedRows: true }),
   };
 }

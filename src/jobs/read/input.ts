@@ -111,6 +111,7 @@ export type ReadContext = Pick<
   | 'roundedRatio'
   | 'examinesSkippedRows'
   | 'keepsLabelTexts'
+  | 'mergesMarkers'
   | 'ignoresSigns'
   | 'imputesUnreadable'
   | 'keepsUnixTimes'

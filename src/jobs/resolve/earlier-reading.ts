@@ -28,7 +28,7 @@ function readFolder(folder: string): ReadingRules | undefined {
 }
 
 /**
- * Undefined unless an earlier release began the fit, which then inherits no options either. Only a bucket gives a promise.
+ * Undefined unless an earlier release began the fit. Only a bucket gives a promise.
  * Without `canWait`, it is not read.
  */
 export function findEarlierReading(

@@ -92,7 +92,7 @@ test('scorers, ensembles and several targets know the spellings too', async () =
   ]);
 });
 
-test('NA is a class among names, if the source has null for a missing label', async () => {
+test('NA is a class among names, if the source has types', async () => {
   const regions = createRows([['APAC'], ['EMEA', 'EMEA', null, 'N/A'], ['NA']]);
   const classesOf = async (rows: object) => (await logistic().fit(rows as never, 'y')).classes;
   const all = ['APAC', 'EMEA', 'NA'];
@@ -100,7 +100,7 @@ test('NA is a class among names, if the source has null for a missing label', as
   const [X, labels] = [regions.map(({ x }) => [x]), regions.map(({ y }) => y)];
   const listed = await logistic().fit(X, labels);
   assert.equal([listed.classes, (await listed.score(X, labels)).accuracy], [all, 1]);
-  assert.equal(await classesOf(regions.filter(({ y }) => y !== null)), ['APAC', 'EMEA']);
+  assert.equal(await classesOf(regions.filter(({ y }) => y !== null)), all);
   assert.equal(await classesOf(createRows([['no'], ['yes', 'NA', null]])), ['no', 'yes']);
   assert.equal(await classesOf(createRows([['1'], ['2', 'NA', null]])), ['1', '2']);
   const files = [

@@ -16,7 +16,7 @@ import {
 const options = { threads: 2 };
 /** Objects and rows of numbers have different defaults for scaling. */
 const unscaled = { ...options, standardize: false };
-const missingValues = { null: null, undefined, NaN, 'an empty text': '', NA: 'NA', '?': '?' };
+const missingValues = { null: null, undefined, NaN, 'an empty text': '', 'N/A': 'N/A', '?': '?' };
 
 /** Every fifth row has no label: `gap` stands there. */
 function rowsWith(gap: Cell) {

@@ -87,9 +87,9 @@ test('metrics: columns follow the sorted labels, and numbers as text their value
   isNear(library.logLoss(['2', '10'], columns), -Math.log(0.9));
 });
 
-test('metrics: NA is a class if it is predicted, and otherwise a missing label', () => {
+test('metrics: NA is a class among names, whatever is predicted', () => {
   isNear(library.accuracyScore(['NA', 'NA', 'EU'], ['NA', 'EU', 'EU']), 2 / 3);
-  isNear(library.accuracyScore(['NA', 'NA', 'EU'], ['EU', 'EU', 'EU']), 1);
+  isNear(library.accuracyScore(['NA', 'NA', 'EU'], ['EU', 'EU', 'EU']), 1 / 3);
 });
 
 test('split: takes the options of scikit-learn', () => {

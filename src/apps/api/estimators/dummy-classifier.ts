@@ -13,7 +13,7 @@ import {
   encodeLabels,
   indexLabels,
   isLabelMatrix,
-  isMissing,
+  createMissingTest,
   type AnyLabel,
   type LabelList,
 } from '../inputs/labels.ts';
@@ -64,6 +64,7 @@ function* readLabelled(X: Data, y: string | LabelList | undefined, call: Metadat
   const [cells, { weights }] = [yield* readValues(X, y!, 'y'), yield* readRowValues(X, call)];
   const [labels, kept] = [[] as AnyLabel[], new Float64Array(cells.length)];
   const distinct = new Set<AnyLabel>();
+  const isMissing = createMissingTest(cells);
   yield* forEachInSteps(cells.length, cellCost, (row) => {
     if (isMissing(cells[row])) return;
     kept[labels.length] = weights?.[row] ?? 1;

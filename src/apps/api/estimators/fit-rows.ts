@@ -297,7 +297,7 @@ function createFitCall(fit: ClassFitOptions, options: ModelOptions) {
   return { job: 'fit', options: copyOptions(fit, { ...fit, isCustomProgram }) } as const;
 }
 
-/** The model and the options of a call. `earlier`: it continues a fit of an earlier release, which inherited no options. */
+/** The model and the options of a call. `earlier`: the rules of an earlier release, whose fit it continues. */
 function planFit(
   learner: Learner | Chooser,
   params: ClassFitOptions,
@@ -312,7 +312,9 @@ function planFit(
   });
   const [own, { validation: given, roles, ...input }] = moveWeightList(replay.params, fitInput);
   const model = keepSavedVariant(learner, params, replay.model);
-  const fit = earlier ? own : inheritOptions(own, model, Object.keys(omitUndefined({ ...roles })));
+  const fit = earlier?.inheritsNoOptions
+    ? own
+    : inheritOptions(own, model, Object.keys(omitUndefined({ ...roles })));
   for (const source of [fit, roles])
     refuseOffsets(model.name, source, (role) => role in model.table);
   if (given) checkTakesValidation(model, fit);

@@ -201,7 +201,7 @@ async function fitLda(
 ): Promise<TopicModel> {
   const own = applyReplay(params, [lda]).params;
   const earlier = own.checkpoint && (await findEarlierReading(own.checkpoint));
-  const fit = earlier ? own : inheritOptions(own, lda);
+  const fit = earlier && earlier.inheritsNoOptions ? own : inheritOptions(own, lda);
   const { stopWords, minDf, maxDf, minLength, phrases } = fit;
   const options = resolveModelOptions(lda, fit);
   const keepsRawWords = earlier ? earlier.keepsRawWords : undefined;

@@ -360,7 +360,8 @@ async function fitMf(
 ): Promise<MatrixFactorizationModel> {
   const own = applyReplay(given, [mf]).params;
   const arrays = await readEvents(own, ratings, time ?? undefined);
-  const params = (await findEarlierReading(own.checkpoint)) ? own : inheritOptions(own, mf);
+  const earlier = await findEarlierReading(own.checkpoint);
+  const params = earlier?.inheritsNoOptions ? own : inheritOptions(own, mf);
   const options = resolveModelOptions(mf, params);
   checkLengths(arrays);
   const events = arrays.ratings === undefined;

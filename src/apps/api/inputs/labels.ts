@@ -5,9 +5,10 @@ import { unknownClassTarget } from '../../../base/unknown-classes.ts';
 import { findCategory, indexCategories, mergeSpellings } from '../../../data/cells/categories.ts';
 import { toCell, toNumber, type DriverValue } from '../../../data/cells/values.ts';
 import { classNames } from '../../../data/load/classes.ts';
-import { isMissingLabel } from '../../../data/missing.ts';
-import type { SharedFacts } from '../../../models/core/model/facts.ts';
-import { createClassFinder, mergeAnswers } from '../../../data/cells/answers.ts';
+import { isMissingLabel, isNa } from '../../../data/missing.ts';
+import { allowsNaClass, createClassFinder, mergeAnswers } from '../../../data/cells/answers.ts';
+
+export { createLabelMetadata } from '../../../models/core/save/label-types.ts';
 
 /** A class label that is a string or a number. */
 export type Label = string | number;
@@ -16,7 +17,7 @@ export type AnyLabel = Label | boolean;
 /** Labels may also be BigInts, as drivers return BIGINT columns. */
 export type ClassLabel = AnyLabel | bigint;
 
-/** Labels of rows. Missing ones are null, undefined, NaN, or a string such as NA. */
+/** Labels of rows. Missing ones are null, undefined, NaN, or a string such as N/A. */
 export type Labels = ArrayLike<ClassLabel | DriverValue | null | undefined>;
 
 /** Labels or numeric targets as an argument of a call. `object &` excludes strings, since a string argument names a column. */
@@ -35,6 +36,19 @@ export function isMissing(value: unknown): boolean {
   const label = toCell(value);
   if (typeof label === 'string') return isMissingLabel(label.trim());
   return label === null || label === undefined || Number.isNaN(label);
+}
+
+/** Returns `isMissing` for the labels of `y`, in which NA may be a class. `known`: the classes of a model that learns them. */
+export function createMissingTest(y: ArrayLike<unknown>, known: readonly string[] = []) {
+  let isClass: boolean | undefined;
+  return (label: unknown): boolean => {
+    if (typeof label !== 'string' || !isNa(label)) return isMissing(label);
+    isClass ??= allowsNaClass([
+      ...known,
+      ...factorize(y, toCell).distinct.flatMap((other) => (isMissing(other) ? [] : String(other))),
+    ]);
+    return !isClass;
+  };
 }
 
 const isLabel = (cell: unknown): cell is ClassLabel =>
@@ -118,20 +132,6 @@ export function restoreClassTypes(
       restored[index] = label;
   }
   return classes.map((name, index) => restored[index] ?? name);
-}
-
-/** The entries in a model's `facts` that preserve its labels. Empty if they are the class names. */
-export function createLabelMetadata(
-  labels: readonly ClassLabel[],
-  classes: readonly string[],
-): Pick<SharedFacts, 'labels' | 'labelType'> {
-  if (labels.every((label, k) => label === classes[k])) return {};
-  if (labels.every((label) => typeof label === 'bigint')) return { labelType: 'bigint' };
-  const toJson = (label: ClassLabel) => {
-    if (typeof label !== 'bigint') return label;
-    return Number.isSafeInteger(Number(label)) ? Number(label) : String(label);
-  };
-  return { labels: labels.map(toJson) };
 }
 
 /** The index of each label among `names`, mapped by `toTarget`. */

@@ -5,7 +5,7 @@ import { configError } from '../../../base/errors.ts';
 import { toCell, toNumber } from '../../../data/cells/values.ts';
 import type { SamplesOptions } from '../../../data/load/sample-options.ts';
 import {
-  factorize,
+  createMissingTest,
   appendLabels,
   checkLabel,
   encodeLabels,
@@ -19,8 +19,6 @@ import {
 import { isNumberArray } from './caller-arrays.ts';
 import { openList } from '../tables/sources.ts';
 import { borrowClass } from '../../../base/constant-target.ts';
-import { areNames } from '../../../data/cells/answers.ts';
-import { isNa } from '../../../data/missing.ts';
 
 /** `values`: for each row its number, NaN if it is missing; or the index of its label in `distinct`, −1 if it is missing. */
 type ScannedLabels = {
@@ -58,13 +56,6 @@ function copyKnownCodes(
   return row;
 }
 
-/** True if the string NA is a class: the list has null for a missing label, and the others are names. */
-function hasNaClass(y: Labels): boolean {
-  const { distinct } = factorize(y, toCell);
-  const labels = distinct.filter((label) => !isMissing(label));
-  return distinct.includes(null) && areNames(labels.map(String));
-}
-
 /** `known`: the classes of the model that the labels are for. @throws ERR_CONFIG for an invalid label */
 export function* scanLabels(
   y: Labels,
@@ -78,10 +69,10 @@ export function* scanLabels(
   const byteCodes = new Int32Array(256).fill(-1);
   const codes = new Map<unknown, number>();
   const distinct: ClassLabel[] = [];
+  const isMissingLabel = kind === 'class' ? createMissingTest(y, known) : isMissing;
   let hasMissing = false;
   const convert = (label: unknown, row: number) => {
-    const mayBeClass = kind === 'class' && typeof label === 'string' && isNa(label);
-    if (isMissing(label) && !(mayBeClass && (known?.includes(label) ?? hasNaClass(y)))) {
+    if (isMissingLabel(label) && !known?.includes(label as string)) {
       hasMissing = true;
       return kind === 'class' ? -1 : NaN;
     }

@@ -125,7 +125,6 @@ export async function loadCollected(
     label: isForTraining(options) ? target : options.label,
     spillPolicy: hasDisk() ? await createSpillPolicy?.(session) : undefined,
     signal: session.signal,
-    hasNullLabels: table.origin ? table.origin.isTyped === true : distinct?.has(null) === true,
     ...(isForTraining(options) && { zeroWeights: flagZeroWeights(values) }),
   };
   const read = await loadTable(session.host, table, loadOptions);

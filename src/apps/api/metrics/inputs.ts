@@ -8,6 +8,7 @@ import {
   checkLabel,
   encodeLabels,
   factorize,
+  createMissingTest,
   isMissing,
   listClasses,
   mapLabels,
@@ -83,11 +84,12 @@ const isList = (list: unknown) => typeof list === 'object' && list !== null && '
 function findLabelledRows(actual: Labels, others: readonly ArrayLike<unknown>[]) {
   const distinct = typeof actual[0] === 'string' ? factorize(actual).distinct : actual;
   if (findIndices(distinct, isMissing).length === 0) return undefined;
-  // "NA" is a class like any other if it is predicted or listed.
+  // Any marker is a class if it is predicted or listed.
   const names = new Set(
     others.flatMap((list) => Array.from(list).filter((label) => typeof label === 'string')),
   );
-  return findIndices(actual, (label) => names.has(label as string) || !isMissing(label));
+  const isUnlabelled = createMissingTest(actual, [...names]);
+  return findIndices(actual, (label) => names.has(label as string) || !isUnlabelled(label));
 }
 
 /**

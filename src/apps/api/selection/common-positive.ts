@@ -2,11 +2,12 @@
 import { cellCost, forEachRange, type Steps } from '../../../base/steps.ts';
 import { choosePositiveClass } from '../../../models/metrics/positive-class.ts';
 import type { Split } from '../../../models/splits/attributes.ts';
-import { indexLabels, isMissing, type Labels } from '../inputs/labels.ts';
+import { createMissingTest, indexLabels, type Labels } from '../inputs/labels.ts';
 
 /** The two labels in order of appearance, and for each row its index in them, or 2 without one. Undefined for more or fewer. */
 function* encodeTwoClasses(labels: ArrayLike<unknown>) {
   const [found, sides] = [[] as unknown[], new Uint8Array(labels.length)];
+  const isMissing = createMissingTest(labels);
   yield* forEachRange(labels.length, cellCost, (first, last) => {
     for (let row = first; row < last && found.length < 3; row++) {
       const label = labels[row];

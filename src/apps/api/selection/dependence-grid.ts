@@ -109,19 +109,22 @@ export function* createGrid(
   const reader = findReader(model);
   const schema = reader?.facts.schema;
   const markers = new Set(schema?.missingValues?.flatMap(listCodeSpellings));
+  const feature = schema?.features.find(({ name }) => name === place);
+  const categories = new Set<unknown>(feature && 'categories' in feature ? feature.categories : []);
   const known: GridValue[] = [];
   yield* forEachInSteps(cells.length, 2 * cellCost, (row) => {
     const cell = cells[row] as GridValue;
-    if (!isMissing(cell) && !(markers.size > 0 && markers.has(String(cell)))) known.push(cell);
+    const isPresent = !isMissing(cell) || categories.has(cell);
+    if (isPresent && !(markers.size > 0 && markers.has(String(cell)))) known.push(cell);
   });
   const type = (schema && findSchemaType(schema, place)) ?? inferType(known, reader !== undefined);
   if (type.kind === 'category' || type.kind === 'other') {
-    const categories = listCategories(known, type);
-    if (categories.length <= count || (type.kind === 'category' && gridResolution === undefined))
-      return categories;
+    const values = listCategories(known, type);
+    if (values.length <= count || (type.kind === 'category' && gridResolution === undefined))
+      return values;
     throw configError(
       `a feature may have up to gridResolution, ${count}, categories`,
-      categories.length,
+      values.length,
     );
   }
   const [byNumber, numbers] = [new Map<number, GridValue>(), new Float64Array(known.length)];

@@ -9,7 +9,7 @@ import { countUnits, createCrossValidationSplits } from '../../../models/splits/
 import { DummyClassifier } from '../estimators/dummy-classifier.ts';
 import { estimatorInfos, findNamedPositive } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
-import { isMissing } from '../inputs/labels.ts';
+import { createMissingTest } from '../inputs/labels.ts';
 import { warnOnce, type OptionKeys } from '../options/resolve-options.ts';
 import type { RowValues, MetadataOptions } from '../inputs/row-values.ts';
 import { metadataKeys } from '../inputs/roles.ts';
@@ -108,6 +108,7 @@ function* readLabels(X: Data, y: Target | undefined): Steps<LabelValues | undefi
  * refuses such data, or first an option that needs two classes.
  */
 function fitSingleClass(X: Data, y: Target, labels: LabelValues, { train }: Split) {
+  const isMissing = createMissingTest(labels);
   const listClasses = (cells: readonly unknown[]) =>
     new Set(cells.filter((label) => !isMissing(label)).map(String));
   const [only, ...others] = listClasses(Array.from(train, (row) => labels[row]));

@@ -10,6 +10,7 @@ import {
   type KeySelection,
   type TableSize,
 } from '../../cells/sparse-keys.ts';
+import type { CellType, ColumnCellTypes } from '../../columns/batch.ts';
 import type { Cell } from './cells.ts';
 
 /** Passes the cells of a record to `put`, in their order. */
@@ -19,6 +20,9 @@ type Column = {
   readonly name: string;
   /** True if any record has a non-null value in this column. */
   hasValues: boolean;
+  /** True if any value is a boolean, or a number. */
+  hasBooleans: boolean;
+  hasNumbers: boolean;
   /** Number of records that have this column, and number of records that end with it. */
   recordCount: number;
   endCount: number;
@@ -39,6 +43,7 @@ export type FieldNames = {
 export type MergedColumns = FieldNames & {
   /** Set if the last column is ambiguous: the other candidate. */
   readonly rival?: string;
+  readonly cellTypes: ColumnCellTypes;
   readonly size: TableSize;
   /** Keys that the job does not use, and that have no column. */
   readonly omitted: ReadonlySet<string>;
@@ -58,6 +63,11 @@ function dropEmptyParents(all: readonly Column[]): readonly Column[] {
   return all.filter(({ name, hasValues }) => hasValues || !nested.has(name));
 }
 
+const listCellTypes = ({ hasBooleans, hasNumbers }: Column): CellType[] => [
+  ...(hasBooleans ? (['boolean'] as const) : []),
+  ...(hasNumbers ? (['number'] as const) : []),
+];
+
 function arrange(all: readonly Column[]): Omit<MergedColumns, 'size' | 'omitted'> {
   const columns = dropEmptyParents(all);
   const candidates = columns.filter(
@@ -73,6 +83,7 @@ function arrange(all: readonly Column[]): Omit<MergedColumns, 'size' | 'omitted'
   return {
     names: ordered.map(({ name }) => name),
     emptyColumns: ordered.flatMap(({ name, hasValues }) => (hasValues ? [] : [name])),
+    cellTypes: Object.fromEntries(ordered.map((column) => [column.name, listCellTypes(column)])),
     ...(isRival && { rival: rival.name }),
     row(visit) {
       const cells = new Array<Cell>(indices.size).fill(null);
@@ -88,6 +99,8 @@ function arrange(all: readonly Column[]): Omit<MergedColumns, 'size' | 'omitted'
 const createColumn = (name: string): Column => ({
   name,
   hasValues: false,
+  hasBooleans: false,
+  hasNumbers: false,
   recordCount: 0,
   endCount: 0,
   next: undefined,
@@ -126,6 +139,8 @@ export function createColumnMerger(path: string, keys?: KeySelection) {
           size.columns = known.set(name, column).size;
         }
         column.hasValues ||= cell !== null && cell !== undefined;
+        column.hasBooleans ||= typeof cell === 'boolean';
+        column.hasNumbers ||= typeof cell === 'number';
         column.recordCount += 1;
         record.push(column);
       });

@@ -249,6 +249,7 @@ export async function readRecords(json: JsonSource) {
     names: named ? columns.names : undefined,
     // Records without any key are written as one unnamed column.
     emptyColumns: columns.names.length === 0 ? [''] : columns.emptyColumns,
+    cellTypes: columns.cellTypes,
     recordLines: { first: named ? 2 : 1, runs: starts.listRuns() },
     notes: [...sourceNotes, ...(named ? warnOfAmbiguousLabel(path, columns) : [])],
     /** `save` gets each record as a line of JSON, and `hollowNames` its keys that have no column. */

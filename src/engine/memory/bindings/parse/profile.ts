@@ -13,6 +13,8 @@ export const DistinctText = {
 } as const;
 export const STATS_BYTES = 432;
 export const ENTRY_FACTS = 16;
+export const NUMBER_TEXTS = 1;
+export const MARKER_TEXTS = 2;
 export const MISSING = 0;
 export const NUMBERS = 4;
 export const FRACTIONS = 8;
@@ -34,6 +36,7 @@ export const UNIT_POINTS = 88;
 export const UNIT_COMMAS = 92;
 export const UNIT_EITHERS = 96;
 export const FIRST_TEXT = 100;
+export const MARKERS = 104;
 export const TEXTS = 108;
 export const MANY = 112;
 export const DATED = 116;
