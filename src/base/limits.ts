@@ -53,6 +53,8 @@ export const limits = {
   firstPartRows: 8192,
   /** Warnings that a process does not repeat. A service that retrains would collect them for ever. */
   rememberedWarningsMax: 1000,
+  /** Levels of lists and records in an option that a call copies. No option has more; an object with a cycle would. */
+  optionDepthMax: 5,
   /** Phases of a scheduled program that may be in flight before the oldest is pulled. */
   pipelineMax: 64,
   /** Time limits of the whole report, which takes some minutes, and of one of its runs, which takes seconds. */
@@ -351,6 +353,8 @@ export const limits = {
   smallJobFiles: 32,
   /** Time that the library keeps threads and their memory after the last job that needed them. */
   idleThreadsMs: 10_000,
+  /** In a browser: time without a job after which `close` stops waiting for calls. */
+  tabIdleMs: 1000,
   /** Garbage of an ended host that is reported to V8. It starts an incremental collection for 64 MiB. */
   reportedGarbageBytes: 256 * MiB,
   /** Interval of the heartbeat that a host process sends to its process monitor or launcher. */

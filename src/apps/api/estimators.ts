@@ -71,5 +71,7 @@ export type { SplitRules } from './selection/split-rules.ts';
 export * from './selection/split.ts';
 export type { ThresholdOptions } from './options/threshold.ts';
 export type { FitCallOptions, LabelledData } from './estimators/validation-rows.ts';
+export type * from './calls/warning-types.ts';
+export { withWarnings } from './calls/warnings.ts';
 export { close } from '#node/apps/api/hosts/shared-hosts';
 export * from './fitted/targets-model.ts';

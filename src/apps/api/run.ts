@@ -4,7 +4,6 @@
 //     const model = await run('./ridge.mjs', { data: rows, target: 'price' });  // on all cores
 //     model.tables.w[0];  model.sums.loss;  await model.predict(others);
 import { isUint8Array, isUrl } from '../../base/built-ins.ts';
-import { withCallerStack } from './caller-stack.ts';
 import { collectWarnings } from '../../engine/program/module.ts';
 import { fileURLToPath } from 'node:url';
 import { SystemError, throwConfigError } from '../../base/errors.ts';
@@ -49,7 +48,7 @@ import {
 } from './inputs/program-data.ts';
 import { resolveOptions, rejectConflicts } from './options/resolve-options.ts';
 import { synonyms, resolveSynonyms } from './options/option-values.ts';
-import { declareAbortable, addSignal, type AbortOptions } from './options/abort-options.ts';
+import { addSignal, type AbortOptions } from './options/abort-options.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, runToCompletion } from '../../base/steps.ts';
 import { isShort } from './inputs/row-list.ts';
@@ -68,6 +67,9 @@ import { withExitStack } from '../../base/exit-stack.ts';
 import { whenReady } from './hosts/core-queue.ts';
 import { attempt } from '../../base/attempt.ts';
 import { isPromise } from '../../base/built-ins.ts';
+import { declareCalls } from './calls/declare-calls.ts';
+import { metadataKeys } from './inputs/roles.ts';
+import { runCall } from './calls/life-cycle.ts';
 
 /** Options of `run`. */
 export type RunOptions = Omit<FitOptions, 'checkpoint' | 'settings'> & {
@@ -332,7 +334,13 @@ export class ProgramModel {
   }
 }
 
-declareAbortable(ProgramModel, ['predict', 'predictProba', 'score', 'save']);
+declareCalls(ProgramModel, {
+  predict: {},
+  predictProba: {},
+  score: metadataKeys,
+  save: {},
+  recommend: true,
+});
 
 function extractTables({ tensors }: Fitted): TrainedTables {
   const tables = tensors.flatMap(({ values, ...tensor }) => {
@@ -352,7 +360,7 @@ function extractTables({ tensors }: Fitted): TrainedTables {
  * the module. The result is the same. @throws ERR_CONFIG for invalid data or options; errors of the program
  */
 export function run(program: ProgramOrModule, runOptions: RunOptions): Promise<ProgramModel> {
-  return withCallerStack(() => trainProgram(program, runOptions));
+  return runCall(runOptions, (options) => trainProgram(program, options));
 }
 
 async function trainProgram(

@@ -5,6 +5,9 @@ import { SystemError } from '../../base/errors.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { createInlineHost } from '../../jobs/host/inline-host.ts';
 import { findPackageFiles } from './kernels.ts';
+import { waitForCalls } from '../api/calls/life-cycle.ts';
+import { runDetached } from '../api/calls/context.ts';
+import { limits } from '../../base/limits.ts';
 
 const memoryBytes = 2 ** 30;
 const pageBytes = 2 ** 16;
@@ -23,6 +26,7 @@ function createMemory(): WebAssembly.Memory {
 let memory: WebAssembly.Memory | undefined;
 let host: JobHost | undefined;
 const queue = createCoreQueue(1);
+let jobCount = 0;
 
 function createHost(): JobHost {
   memory ??= createMemory();
@@ -42,6 +46,7 @@ export const sharedHostPool: HostPool = {
   rowsMax: 50_000,
   async take(exits, _, signal) {
     await queue.take(1, signal);
+    jobCount += 1;
     exits.defer(() => queue.end(1));
     await findPackageFiles();
     const current = (host ??= createHost());
@@ -55,5 +60,19 @@ export const sharedHostPool: HostPool = {
   },
 };
 
-/** Frees the memory of this library, once all pending fits and predictions have finished. */
-export const close = (): Promise<void> => sharedHostPool.close();
+/**
+ * Frees the memory of this library, once all calls that were made before it have settled. A browser cannot tell if one of
+ * them awaits this very promise, so a call that has not computed for a second no longer counts.
+ */
+export async function close(): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  let before = jobCount;
+  const timer = setInterval(() => {
+    if (jobCount === before && !queue.isBusy()) resolve();
+    before = jobCount;
+  }, limits.tabIdleMs);
+  void runDetached(waitForCalls).then(resolve);
+  await promise;
+  clearInterval(timer);
+  await sharedHostPool.close();
+}

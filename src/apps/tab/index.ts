@@ -4,6 +4,7 @@ import { findFitted, serializeFitted } from '../api/fitted/fitted.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { ModelFiles } from '../../models/store/weights.ts';
 import { readAbortOptions, type AbortOptions } from '../api/options/abort-options.ts';
+import { runCall } from '../api/calls/life-cycle.ts';
 
 export * from '../api/estimators.ts';
 export { SystemError, type ErrorCode } from '../../base/errors.ts';
@@ -14,9 +15,11 @@ export type { ModelFiles };
  * and `perpetuum/anywhere` open them.
  * @throws ERR_CONFIG if `model` is not a fitted model
  */
-export async function filesOf(model: object, options: AbortOptions = {}): Promise<ModelFiles> {
-  const fitted = findFitted(model);
-  if (fitted !== undefined)
-    return serializeFitted(fitted, readAbortOptions('filesOf', [options]).signal);
-  throw new SystemError('ERR_CONFIG', 'filesOf takes a model that fit has returned');
+export function filesOf(model: object, options: AbortOptions = {}): Promise<ModelFiles> {
+  return runCall(options, (own) => {
+    const fitted = findFitted(model);
+    if (fitted !== undefined)
+      return serializeFitted(fitted, readAbortOptions('filesOf', [own]).signal);
+    throw new SystemError('ERR_CONFIG', 'filesOf takes a model that fit has returned');
+  });
 }

@@ -4,6 +4,7 @@
 //   host ── run(plan) ──▶ every actor (comlink)         one answer each, or the thread's end
 //   host ◀── events ring ── actor                       progress and log lines, every tickMs
 //   host ── stop word ──▶ every actor                   seen within limits.gateWaitMs, else terminate
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { assert } from '../../base/assert.ts';
 import { toFault, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -193,6 +194,10 @@ export async function supervise(
     if (fault === undefined) run.broadcastFault(failure);
     stop(failure);
   };
+  // A thread's messages arrive in the context of the code that started it, which may be an earlier job.
+  const handleMessage = AsyncLocalStorage.bind((handler: () => void | Promise<void>) =>
+    Promise.try(handler).catch((thrown: unknown) => fail(toFault(thrown))),
+  );
   const pending = new Set(run.handles);
   const summaries: Summary[] = [];
   const calls = new Map<Handle, Promise<void>>();
@@ -200,14 +205,15 @@ export async function supervise(
     handle.onCall = (request) =>
       calls.set(
         handle,
-        answerCall(run, handle, request).catch((thrown: unknown) => fail(toFault(thrown))),
+        handleMessage(() => answerCall(run, handle, request)),
       );
-    handle.onSnapshot = hooks.onKept?.bind(hooks);
-    handle.onFileRequest = (request) => {
-      assert(hooks.onFiling !== undefined, 'only runs that are saved have files');
-      const done = () => control.setFiled(request.number);
-      hooks.onFiling(request).then(done, (thrown: unknown) => fail(toFault(thrown)));
-    };
+    handle.onSnapshot = (snapshot) => void handleMessage(() => hooks.onKept?.(snapshot));
+    handle.onFileRequest = (request) =>
+      void handleMessage(async () => {
+        assert(hooks.onFiling !== undefined, 'only runs that are saved have files');
+        await hooks.onFiling(request);
+        control.setFiled(request.number);
+      });
     const outcome = await handle.run(run.plan, run.userModule);
     pending.delete(handle);
     if (outcome.ok) summaries.push(outcome.value);

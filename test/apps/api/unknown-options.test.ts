@@ -133,7 +133,7 @@ test('every other function refuses them', () =>
     ];
     // Parts of custom algorithms take definitions, makePipeline steps, and makeScorer the metric's options. close is a listener.
     const withoutOptions =
-      /^([A-Z]|define|create|sparse|sum|stepwise|post$|waitFor|walkPasses|evenShards|exitCodeOf|close|makePipeline|makeScorer)/;
+      /^([A-Z]|define|create|sparse|sum|stepwise|post$|waitFor|walkPasses|evenShards|exitCodeOf|close|makePipeline|makeScorer|withWarnings)/;
     const faults: string[] = [];
     for (const [name, call] of exported.filter(([own]) => !withoutOptions.test(own))) {
       const [, args] = argumentsByName.find(([names]) => names.test(name))!;

@@ -8,7 +8,6 @@ import {
   type EnsembleFacts,
 } from '../../../models/ensemble/stored.ts';
 import { findModel } from '../../../models/registry.ts';
-import { withCallerStack } from '../caller-stack.ts';
 import { estimatorInfos, findNamedPositive } from '../estimators/estimator-info.ts';
 import { unfittedPrototype } from '../estimators/unfitted.ts';
 import { getEstimator, registerEstimator } from '../fitted/fitted-params.ts';
@@ -56,6 +55,8 @@ import {
 } from './training.ts';
 import { pickMetadata } from '../inputs/row-metadata.ts';
 import { describeDecision } from './decision.ts';
+import { runMethod } from '../calls/life-cycle.ts';
+import { captureOptions } from '../calls/capture-options.ts';
 
 /** The members of a fitted ensemble, each with the model that the caller sees. */
 export type Combination = {
@@ -191,7 +192,7 @@ export function defineEnsemble<Params, Class>(typed: EnsembleSpec<Params>): Clas
       spec.check(params);
       toThresholdSpec(params as never);
       rejectConflicts(spec.name, params, synonyms);
-      this.params = params;
+      this.params = captureOptions(params);
       estimatorInfos.set(this, {
         ...describeEstimator(spec, params),
         snapshot: () => this.clone(),
@@ -211,8 +212,12 @@ export function defineEnsemble<Params, Class>(typed: EnsembleSpec<Params>): Clas
       return exposeNestedParams(spec, this.params);
     }
 
-    async fit(X: unknown, y: Target, options?: EnsembleFit['call']): Promise<object> {
-      const estimator = this.clone({ signal: undefined });
+    fit(...args: [X: unknown, y: Target, options?: EnsembleFit['call']]): Promise<object> {
+      return runMethod(args, (captured) => this.#fit(...captured), this.params);
+    }
+
+    async #fit(X: unknown, y: Target, options?: EnsembleFit['call']): Promise<object> {
+      const estimator = this.clone({ signal: undefined, onWarning: undefined });
       const given = omitUndefined(estimator.params) as EnsembleParams;
       const [[, call = {}], signal] = splitSignal([X, options] as const, this.params.signal);
       rejectUnknownOptions(`${spec.name}.fit`, call, metadataKeys);
@@ -223,12 +228,10 @@ export function defineEnsemble<Params, Class>(typed: EnsembleSpec<Params>): Clas
       const positive = findNamedPositive(estimator);
       const params = omitUndefined({ ...given, threads, signal, positive }) as EnsembleParams;
       const fit = { estimator, task: spec.task, params, call: captureRowOptions(call) };
-      const model = await withCallerStack(() =>
-        withCapturedRows(
-          estimator,
-          { X, y, signal, isPrivate: areRowsPrivate(estimator, {}) },
-          (rows, labels) => fitEnsemble(spec, { ...fit, X: rows, y: labels }, given),
-        ),
+      const model = await withCapturedRows(
+        estimator,
+        { X, y, signal, isPrivate: areRowsPrivate(estimator, {}) },
+        (rows, labels) => fitEnsemble(spec, { ...fit, X: rows, y: labels }, given),
       );
       return registerEstimator(model, new Ensemble(given));
     }

@@ -13,6 +13,7 @@ import type { PipelineModel } from '../pipelines/pipeline-model.ts';
 import { computeOutputColumns, type MemberOutput } from './member-outputs.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, mapInSteps } from '../../../base/steps.ts';
+import { runMethod } from '../calls/life-cycle.ts';
 
 /** A fitted member of an ensemble. `instanceof` gives its class. */
 export type MemberModel = ClassificationModel | RegressionModel | PipelineModel;
@@ -80,11 +81,12 @@ export function openEnsembleModel(
     estimators,
     namedEstimators: Object.freeze(Object.fromEntries(named)),
     ...(isStack && { finalEstimator: models.at(-1) }),
-    async transform(X: unknown, ...extra: unknown[]) {
-      const { signal } = readAbortOptions('transform', extra);
-      return withCapturedRows({}, { X, y: undefined, signal }, (rows) =>
-        transformRows(facts, models, { X: rows, signal }),
-      );
-    },
+    transform: (...args: unknown[]) =>
+      runMethod(args, ([X, ...extra]) => {
+        const { signal } = readAbortOptions('transform', extra);
+        return withCapturedRows({}, { X, y: undefined, signal }, (rows) =>
+          transformRows(facts, models, { X: rows, signal }),
+        );
+      }),
   });
 }

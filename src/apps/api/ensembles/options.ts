@@ -18,7 +18,7 @@ export type NamedEstimators = readonly (readonly [
 ])[];
 
 /** Options of all ensembles. `threads`, `signal` and `table` apply to every member. */
-export type EnsembleOptions = Pick<FitOptions, 'threads' | 'signal' | 'table'> & {
+export type EnsembleOptions = Pick<FitOptions, 'threads' | 'signal' | 'onWarning' | 'table'> & {
   /** The same as `threads`. -1 is one per core. */
   readonly nJobs?: number;
   /** Accepted and ignored: nothing is printed. */
@@ -30,6 +30,7 @@ export type EnsembleOptions = Pick<FitOptions, 'threads' | 'signal' | 'table'> &
 export const ensembleKeys = {
   threads: true,
   signal: true,
+  onWarning: 'function',
   table: true,
   nJobs: true,
   verbose: true,

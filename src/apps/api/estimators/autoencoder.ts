@@ -19,9 +19,11 @@ import type { AnyRow, Data } from '../inputs/rows.ts';
 import type { RowChecks } from '../fitted/strict.ts';
 import type { Transformer } from './estimator-types.ts';
 import { countIterations } from '../fitted/attributes.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): Steps<number[][]> {
@@ -84,7 +86,7 @@ export class AutoencoderModel {
 
 export interface AutoencoderModel extends FittedModel {}
 addFittedMembers(AutoencoderModel);
-declareAbortable(AutoencoderModel, ['transform', 'inverseTransform', 'score']);
+declareCalls(AutoencoderModel, { transform: {}, inverseTransform: {}, score: metadataKeys });
 
 /**
  * A neural network that encodes each row as a short latent vector, from which it reconstructs the row. Use it for

@@ -18,8 +18,10 @@ import { defineUnsupervised } from './estimator-factories.ts';
 import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { trainingLabels } from './fit-and-apply.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 
 /** Options of `DBSCAN`. */
 export type DBSCANOptions = CommonOptions & NaturalSettings<typeof dbscan> & FixedOptions<'dbscan'>;
@@ -94,7 +96,7 @@ export class DBSCANModel {
 
 export interface DBSCANModel extends FittedModel {}
 addFittedMembers(DBSCANModel);
-declareAbortable(DBSCANModel, ['score']);
+declareCalls(DBSCANModel, { score: metadataKeys, predict: true });
 
 /**
  * Density-based clustering, which needs no number of clusters and leaves out noise. Use it for clusters of any shape and

@@ -1,5 +1,4 @@
 // Makes the estimator classes of the library: they hold options, and have `clone` and `fit`.
-import { addCallerFrames } from '../caller-stack.ts';
 import { runTable } from '../../../models/core/options/run-options.ts';
 import type { OptionTable } from '../../../models/core/options/options.ts';
 import { estimatorInfos } from './estimator-info.ts';
@@ -31,6 +30,9 @@ import type { MetadataOptions } from '../inputs/row-values.ts';
 import type { LooseModel } from '../../../models/core/model.ts';
 import { applyWording } from '../../../base/errors.ts';
 import { libraryWording } from '../options/option-names.ts';
+import { runMethod } from '../calls/life-cycle.ts';
+import { captureOptions } from '../calls/capture-options.ts';
+import { withWarnings } from '../calls/warnings.ts';
 
 /** The members that all estimators have. */
 export interface BaseEstimator<Params> {
@@ -136,20 +138,20 @@ type MethodContext = {
 function createMethods(options: object, { bind, check, register }: MethodContext) {
   const { signal: own } = options as AbortOptions;
   const methods = Object.entries(bind(options)).map(([name, usual]) => {
-    const method: FitMethod = async (...args) => {
+    const run = async (args: never[]) => {
       const [data, signal] = splitSignal(args, own);
       const fit =
         signal === own ? usual : bind(copyOptions(options, { ...options, signal }))[name]!;
       const [next, ...others] = dropMapArguments(data.slice(fit.length));
       for (const argument of [fit.length === 1 ? dropLabels(next) : next, ...others])
         check(argument, {});
-      const callSite = new Error();
       try {
         return register(await fit(...data));
       } catch (error) {
-        throw addCallerFrames(applyWording(error, libraryWording), callSite);
+        throw applyWording(error, libraryWording);
       }
     };
+    const method: FitMethod = (...args) => runMethod(args, run, options);
     return [name, method] as const;
   });
   return Object.fromEntries(methods);
@@ -188,8 +190,8 @@ export function createEstimatorClass<
     }
 
     #configure(given: object): void {
-      const params = rules.dropReplaced(given);
-      const options = rules.resolve(params);
+      const params: AbortOptions = rules.dropReplaced(captureOptions(given));
+      const options = withWarnings(params?.onWarning, () => rules.resolve(params));
       this.params = params;
       estimatorInfos.set(this, {
         ...describeEstimator(model, spec, options, rules.toStandardName),

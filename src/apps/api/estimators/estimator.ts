@@ -26,6 +26,7 @@ import type { TableOptions } from '../../../data/load/sample-options.ts';
 import { emitWarning } from '../options/emit-warning.ts';
 import { toOptionKeys, type OptionKeys } from '../options/resolve-options.ts';
 import { withExitStack, type ExitStack } from '../../../base/exit-stack.ts';
+import type { WarningHandler } from '../calls/warning-types.ts';
 import { whenReady } from '../hosts/core-queue.ts';
 
 /** The common part of all fitted and loaded models. */
@@ -71,6 +72,8 @@ export type CommonOptions = {
   readonly verbose?: boolean | number;
   /** Cancels every fit of this estimator, which then rejects with ERR_ABORTED. `fit` also takes a signal of its own. Default: none. */
   readonly signal?: AbortSignal | undefined;
+  /** Gets the warnings of this estimator and its fits. `fit` also takes an `onWarning` of its own. Default: they are process warnings. */
+  readonly onWarning?: WarningHandler | undefined;
   /** Called after each epoch or boosting round with its metrics, such as `{ iteration, objective }`. Models without either, such as naive Bayes and isolation forests, do not call it. */
   onProgress?(values: Metrics): void;
   /** Called with log messages, such as notes about the data. */
@@ -80,7 +83,7 @@ export type CommonOptions = {
 /** The same as `CommonOptions`. */
 export type FitOptions = CommonOptions;
 
-export const fitOptionKeys: OptionKeys<CommonOptions> = {
+export const fitOptionKeys: OptionKeys<CommonOptions> & { readonly onWarning: 'function' } = {
   verbose: true,
   nJobs: true,
   epochs: true,
@@ -99,6 +102,7 @@ export const fitOptionKeys: OptionKeys<CommonOptions> = {
   signal: true,
   onProgress: 'function',
   onMessage: 'function',
+  onWarning: 'function',
 };
 
 /** The options of a fit that also apply to its model's predictions. */
@@ -147,7 +151,7 @@ export function takeSession(
   const warnings = new Set<string>();
   const warn: Session['warn'] = (text, code) => {
     warnings.add(formatForLibrary(omitCells(text)));
-    if (code !== undefined || job === 'fit') emitWarning(text, code);
+    if (code !== undefined || job === 'fit') call(() => emitWarning(text, code));
   };
   warningsBySession.set(warn, warnings);
   return whenReady(sharedHostPool.take(exits, hostRequest, signal), (host): Session => ({

@@ -41,10 +41,11 @@ import { countIterations, throwMissingMember } from '../fitted/attributes.ts';
 import { addOffsets } from '../../../data/offsets/saved.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
 
 /** Options of `MetricLearning`. */
 export type MetricLearningOptions = CommonOptions & NaturalSettings<typeof dml>;
@@ -244,7 +245,12 @@ export class FactorModel {
 export interface FactorModel extends FittedModel {}
 addFittedMembers(FactorModel);
 declareNoOptions(FactorModel, ['transformOne']);
-declareAbortable(FactorModel, ['transform', 'score']);
+declareCalls(FactorModel, {
+  transform: {},
+  score: metadataKeys,
+  scoreSamples: true,
+  inverseTransform: true,
+});
 
 /**
  * Principal component analysis: projects rows onto the directions of greatest variance. Use it to reduce many correlated

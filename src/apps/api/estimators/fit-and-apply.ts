@@ -1,5 +1,4 @@
 // `fitTransform` and `fitPredict`: a fit, followed by a method of the model on the same rows.
-import { withCallerStack } from '../caller-stack.ts';
 import { captureData } from '../inputs/capture-input.ts';
 import type { FitOptions } from './estimator.ts';
 import { withRowList } from '../inputs/row-list.ts';
@@ -19,13 +18,12 @@ export const fitAndApply =
     method: 'transform' | 'predict',
     options: FitOptions,
   ) =>
-  (X: unknown, y: never, call: never): Promise<object> =>
-    withCallerStack(() => {
-      const [, signal] = splitSignal([X, call ?? y], options.signal);
-      return withRowList(captureData(X, options), signal, async (rows) => {
-        const model = await fit(rows as never, y, call);
-        if (method === 'predict' && trainingLabels.has(model)) return trainingLabels.get(model)!;
-        if (trainingCodes.has(model)) return trainingCodes.get(model)!(signal);
-        return callWithMetadata<object>([model, method], [rows], { signal });
-      });
+  async (X: unknown, y: never, call: never): Promise<object> => {
+    const [, signal] = splitSignal([X, call ?? y], options.signal);
+    return withRowList(captureData(X, options), signal, async (rows) => {
+      const model = await fit(rows as never, y, call);
+      if (method === 'predict' && trainingLabels.has(model)) return trainingLabels.get(model)!;
+      if (trainingCodes.has(model)) return trainingCodes.get(model)!(signal);
+      return callWithMetadata<object>([model, method], [rows], { signal });
     });
+  };

@@ -20,11 +20,11 @@ import { warnIfUnconverged } from '../fitted/convergence-warning.ts';
 import type { LoadedInput } from '../inputs/input-types.ts';
 import { resolveCheckpoint, toThresholdSpec } from '../../../jobs/options/shared-fields.ts';
 import { formatForLibrary } from '../options/option-names.ts';
-import { warnOnce } from '../options/resolve-options.ts';
 import type { ResolvedParams } from '../options/replay.ts';
 import { addSources, type OptionSources } from '../../../models/core/settings/sources.ts';
 import { omitUndefined } from '../../../base/optional-fields.ts';
 import { withExitStack, type ExitStack } from '../../../base/exit-stack.ts';
+import { warn } from '../calls/warnings.ts';
 
 type Loaded = { readonly data: Dataset; readonly read?: LoadedInput['read'] | undefined };
 
@@ -71,7 +71,7 @@ function createResolveContext<Read>(session: Session, source: Source<Read>): Res
     template: params.replay?.template,
     trialSite: { job: { model: model.name, options: source.options, memory: params.memory } },
     sources: completeSources(source),
-    warnOfUnused: (text) => warnOnce(formatForLibrary(text), 'UNUSED_OPTION'),
+    warnOfUnused: (text) => warn(formatForLibrary(text), 'UNUSED_OPTION'),
   };
 }
 

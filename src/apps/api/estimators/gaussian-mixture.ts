@@ -37,9 +37,11 @@ import { rejectUnknownOptions } from '../options/resolve-options.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 
 /** Options of `GaussianMixture`. */
 export type GaussianMixtureOptions = CommonOptions &
@@ -241,7 +243,15 @@ export class GaussianMixtureModel {
 export interface GaussianMixtureModel extends FittedModel {}
 addFittedMembers(GaussianMixtureModel);
 
-declareAbortable(GaussianMixtureModel, ['score', 'aic', 'bic', 'explain']);
+declareCalls(GaussianMixtureModel, {
+  score: metadataKeys,
+  aic: {},
+  bic: {},
+  explain: {},
+  predict: true,
+  predictProba: true,
+  scoreSamples: true,
+});
 
 /**
  * A mixture of normal distributions. Use it for elliptical or overlapping clusters, when you need the probability of each

@@ -20,7 +20,7 @@ import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import type { RowChecks } from '../fitted/strict.ts';
 import { splitRows } from '../inputs/matrix.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
@@ -29,6 +29,8 @@ import { defineUnsupervised } from './estimator-factories.ts';
 import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { trainingLabels } from './fit-and-apply.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 
 /** Options of `HDBSCAN`. */
 export type HDBSCANOptions = CommonOptions &
@@ -174,7 +176,7 @@ export class HDBSCANModel {
 
 export interface HDBSCANModel extends FittedModel {}
 addFittedMembers(HDBSCANModel);
-declareAbortable(HDBSCANModel, ['score']);
+declareCalls(HDBSCANModel, { score: metadataKeys, predict: true, approximatePredict: true });
 
 /**
  * Density-based clustering that needs neither a number of clusters nor a radius, and leaves out noise. Use it to explore

@@ -16,10 +16,12 @@ import type { PredictOptions } from '../options/predict-options.ts';
 import type { BuiltInEstimator } from './estimator-class.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps } from '../../../base/steps.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 
 /** Options of `IsolationForest`. */
 export type IsolationForestOptions = CommonOptions & NaturalSettings<typeof isolationForest>;
@@ -135,7 +137,12 @@ export class IsolationForestModel {
 
 export interface IsolationForestModel extends FittedModel {}
 addFittedMembers(IsolationForestModel);
-declareAbortable(IsolationForestModel, ['score']);
+declareCalls(IsolationForestModel, {
+  score: metadataKeys,
+  predict: true,
+  scoreSamples: true,
+  decisionFunction: true,
+});
 
 /**
  * An isolation forest: scores each row by how few random splits separate it from the others. Use it to find anomalies

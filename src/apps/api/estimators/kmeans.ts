@@ -22,9 +22,11 @@ import { countIterations, throwMissingMember } from '../fitted/attributes.ts';
 import { createDistanceScorer } from '../../../models/explain/raw-scores.ts';
 import type { Explanation } from '../../../models/explain/explanation.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 
 /** Options of `KMeans`. */
 export type KMeansOptions = CommonOptions & NaturalSettings<typeof kmeans> & FixedOptions<'kmeans'>;
@@ -127,7 +129,7 @@ export class KMeansModel {
 export interface KMeansModel extends FittedModel {}
 addFittedMembers(KMeansModel);
 declareNoOptions(KMeansModel, ['predictOne']);
-declareAbortable(KMeansModel, ['predict', 'transform', 'score']);
+declareCalls(KMeansModel, { predict: {}, transform: {}, score: metadataKeys, explain: true });
 
 /**
  * k-means clustering: assigns each row to the nearest of `nClusters` centers. Use it to divide rows into compact groups

@@ -23,6 +23,7 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { isOptionsObject, rejectUnknownOptions } from '../options/resolve-options.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
 
 /** Options of `NearestNeighbors`. */
 export type NearestNeighborsOptions = CommonOptions &
@@ -196,6 +197,7 @@ export class NearestNeighborsModel {
 
 export interface NearestNeighborsModel extends FittedModel {}
 addFittedMembers(NearestNeighborsModel);
+declareCalls(NearestNeighborsModel, { kneighbors: true, radiusNeighbors: true });
 
 interface NearestNeighborsEstimator extends UnsupervisedEstimator<
   NearestNeighborsOptions,

@@ -1,6 +1,5 @@
 // Makes the estimator classes that have no model in the registry: their `fit` is a function on the calling thread.
 import type { FitOptions } from './estimator.ts';
-import { withCallerStack } from '../caller-stack.ts';
 import { registerEstimator } from '../fitted/fitted-params.ts';
 import {
   checkExtraArguments,
@@ -14,6 +13,9 @@ import { unfittedPrototype } from './unfitted.ts';
 import { splitSignal, type AbortOptions } from '../options/abort-options.ts';
 import { pickMetadata } from '../inputs/row-metadata.ts';
 import type { MetadataOptions } from '../inputs/row-values.ts';
+import { runMethod } from '../calls/life-cycle.ts';
+import { captureOptions } from '../calls/capture-options.ts';
+import { omitUndefined } from '../../../base/optional-fields.ts';
 
 type PlainSpec<Params> = {
   readonly name: string;
@@ -29,6 +31,16 @@ type PlainSpec<Params> = {
   readonly positiveOption?: EstimatorInfo['positiveOption'];
 };
 
+type FitArguments = [X: never, y: never, call: never];
+
+function fitTransform(
+  this: { fit(...args: FitArguments): Promise<object> },
+  ...args: FitArguments
+) {
+  const run = fitAndApply(this.fit.bind(snapshotEstimator(this)), 'transform', {});
+  return runMethod(args, (captured) => run(...captured));
+}
+
 export function definePlainEstimator<Instance extends { readonly params: object }>(
   spec: PlainSpec<Instance['params']>,
 ): new (options?: Instance['params']) => Instance {
@@ -36,16 +48,17 @@ export function definePlainEstimator<Instance extends { readonly params: object 
   const { name, keys, delegates = false } = spec;
   class Estimator {
     params: Params;
-    #signal: AbortSignal | undefined;
+    #callOptions: AbortOptions;
 
     constructor(options = {} as Params, ...extra: unknown[]) {
       requireOptionsObject(name, options, keys);
       checkExtraArguments(name, extra);
+      const captured = captureOptions(options);
       // Cross-validations set these in every step of a pipeline.
-      const { threads: _threads, signal, ...own } = options as FitOptions;
-      this.#signal = signal;
+      const { threads: _threads, signal, onWarning, ...own } = { ...captured } as FitOptions;
+      this.#callOptions = omitUndefined({ signal, onWarning });
       rejectUnknownOptions(name, own, keys);
-      this.params = delegates ? options : own;
+      this.params = delegates ? captured : own;
       estimatorInfos.set(this, {
         prefixes: [''],
         metadata: pickMetadata<MetadataOptions>(this.params),
@@ -58,7 +71,7 @@ export function definePlainEstimator<Instance extends { readonly params: object 
     clone(changes?: Params): Estimator {
       requireOptionsObject('clone', changes, keys);
       return new Estimator({
-        ...(this.#signal && { signal: this.#signal }),
+        ...this.#callOptions,
         ...this.params,
         ...changes,
       });
@@ -66,7 +79,7 @@ export function definePlainEstimator<Instance extends { readonly params: object 
 
     setParams(changes: Params): this {
       const changed = this.clone(changes);
-      [this.params, this.#signal] = [changed.params, changed.#signal];
+      [this.params, this.#callOptions] = [changed.params, changed.#callOptions];
       return this;
     }
 
@@ -74,18 +87,19 @@ export function definePlainEstimator<Instance extends { readonly params: object 
       return { ...this.params };
     }
 
-    async fit(X: never, second: never, third: never): Promise<object> {
+    fit(...args: FitArguments): Promise<object> {
+      return runMethod(args, (captured) => this.#fit(...captured), this.#callOptions);
+    }
+
+    async #fit(X: never, second: never, third: never): Promise<object> {
       const { params } = this;
       const [[, y, call], signal] = splitSignal(
         third === undefined ? [X, second] : [X, second, third],
-        this.#signal,
+        this.#callOptions.signal,
       );
-      const model = await withCallerStack(() => spec.fit(params, { X, y, call: call!, signal }));
+      const model = await spec.fit(params, { X, y, call: call!, signal });
       return delegates ? model : registerEstimator(model, new Estimator(params));
     }
-  }
-  function fitTransform(this: Estimator, X: unknown, y: never, call: never) {
-    return fitAndApply(this.fit.bind(snapshotEstimator(this)), 'transform', {})(X, y, call);
   }
   if (spec.transforms)
     Object.defineProperty(Estimator.prototype, 'fitTransform', {

@@ -15,7 +15,7 @@ import { Predictor } from '../fitted/predictor.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { splitRows } from '../inputs/matrix.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import { declareNoOptions } from '../options/resolve-options.ts';
@@ -23,6 +23,8 @@ import { defineUnsupervised } from './estimator-factories.ts';
 import type { Transformer } from './estimator-types.ts';
 import { copyCodes, type CommonOptions, type FitOptions } from './estimator.ts';
 import { trainingCodes } from './fit-and-apply.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 
 /** Options of `UMAP`. With a `randomState`, the default `consistency` is `bsp`, so that the result is reproducible. */
 export type UMAPOptions = CommonOptions &
@@ -118,7 +120,7 @@ export class UMAPModel {
 export interface UMAPModel extends FittedModel {}
 addFittedMembers(UMAPModel);
 declareNoOptions(UMAPModel, ['transformOne']);
-declareAbortable(UMAPModel, ['transform', 'score']);
+declareCalls(UMAPModel, { transform: {}, score: metadataKeys });
 
 function toModelOptions({ nEpochs, ...options }: UMAPOptions) {
   const { randomState, consistency, staleness, maxIter = nEpochs } = options;

@@ -47,6 +47,7 @@ import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
 import { truncateModel } from './truncate.ts';
 import { createRowMarker } from '../metrics/column-classes.ts';
 import { isInFamily } from '../../../models/traits/families.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
 function copyRows<T>(
@@ -368,3 +369,16 @@ export class ClassificationModel<L extends ClassLabel = Label> {
 export interface ClassificationModel<L extends ClassLabel = Label> extends SupervisedModel {}
 addSupervisedMembers(ClassificationModel);
 declareNoOptions(ClassificationModel, ['truncate']);
+declareCalls(ClassificationModel, {
+  predict: true,
+  predictProba: true,
+  predictLogProba: true,
+  decisionFunction: true,
+  score: true,
+  report: true,
+  explain: true,
+  shapValues: true,
+  stagedPredict: true,
+  stagedPredictProba: true,
+  apply: true,
+});

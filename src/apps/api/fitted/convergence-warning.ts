@@ -5,7 +5,7 @@ import {
   type Unconverged,
 } from '../../../models/core/options/convergence.ts';
 import { formatForLibrary } from '../options/option-names.ts';
-import { warnOnce } from '../options/resolve-options.ts';
+import { warn } from '../calls/warnings.ts';
 
 /** Emits a process warning if a training has not converged, and returns its text. */
 export function warnIfUnconverged(
@@ -16,6 +16,6 @@ export function warnIfUnconverged(
   const text = formatForLibrary(
     msg`${model || 'the program'} did not converge: ${formatConvergenceRemedy(outcome)}`,
   );
-  warnOnce(text, 'NOT_CONVERGED');
+  warn(text, 'NOT_CONVERGED');
   return text;
 }

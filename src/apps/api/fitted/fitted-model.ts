@@ -8,6 +8,7 @@ import {
 } from './fitted-params.ts';
 import { findFitted, saveFitted, type FitSummary } from './fitted.ts';
 import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts';
+import { runMethod } from '../calls/life-cycle.ts';
 
 /** The members that all fitted models have. */
 export interface BaseModel {
@@ -44,8 +45,10 @@ const baseMembers: BaseModel = {
   clone(changes) {
     return getEstimator(this).clone(changes);
   },
-  async save(directory, ...extra: unknown[]) {
-    return saveFitted(directory, findFitted(this)!, readAbortOptions('save', extra));
+  save(...args) {
+    return runMethod(args, ([directory, ...extra]) =>
+      saveFitted(directory, findFitted(this)!, readAbortOptions('save', extra)),
+    );
   },
 };
 

@@ -36,7 +36,6 @@ import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
 import { runOnSharedHost, type FitOptions, listWarnings } from '../estimators/estimator.ts';
 import type { TrainingHistory } from '../estimators/history.ts';
 import { formatForLibrary, libraryWording } from '../options/option-names.ts';
-import { warnOnce } from '../options/resolve-options.ts';
 import { toStoredParams, type GivenParams } from '../options/saved-params.ts';
 import type { LoadedSamples } from '../../../data/load/sample-options.ts';
 import type { FitSummary } from '../results.ts';
@@ -45,6 +44,7 @@ import { addSignal, checkSignal, type AbortOptions } from '../options/abort-opti
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion, forEachRange, type Steps } from '../../../base/steps.ts';
 import { toPath } from '../options/paths.ts';
+import { warn } from '../calls/warnings.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -377,7 +377,7 @@ export function restoreFitted(
 ): Fitted {
   const { training } = card;
   const warning = describeEarlyStop(name, card);
-  if (warning !== undefined) warnOnce(warning, 'STOPPED_EARLY');
+  if (warning !== undefined) warn(warning, 'STOPPED_EARLY');
   // Models that the command line has saved have no notes.
   const summary = training as unknown as StoredSummary & Partial<FitSummary>;
   return {

@@ -46,6 +46,7 @@ import { toPath } from '../options/paths.ts';
 import { openVectorIndex, VectorIndex } from '../vector-index/vector-index.ts';
 import type { Id } from '../../../models/factors/mf/ids.ts';
 import { findOffsetColumns } from './library-model.ts';
+import { runMethod } from '../calls/life-cycle.ts';
 
 const isProgram = (type: unknown): type is ProgramOrModule =>
   typeof type === 'string' ||
@@ -249,10 +250,15 @@ export function load(
   program: ProgramOrModule,
   options?: AbortOptions,
 ): Promise<ProgramModel>;
-export async function load(given: Saved, ...rest: unknown[]): Promise<object> {
+export function load(given: Saved, ...rest: unknown[]): Promise<object> {
   const hasType = typeof rest[0] !== 'object' || isProgram(rest[0]);
   const type = hasType ? rest.shift() : undefined;
-  const { signal } = readAbortOptions('load', rest);
+  return runMethod([given, ...rest], ([, ...extra]) =>
+    loadSaved(given, type, readAbortOptions('load', extra)),
+  );
+}
+
+async function loadSaved(given: Saved, type: unknown, { signal }: AbortOptions): Promise<object> {
   throwIfAborted(signal);
   const saved =
     isUint8Array(given) || isArrayBuffer(given)

@@ -21,6 +21,7 @@ import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts
 import { runCooperatively, startSlice, yieldIfDue } from '../../../base/run-cooperatively.ts';
 import { forEachRange, type Steps } from '../../../base/steps.ts';
 import { readZip } from '../../../base/zip-entries.ts';
+import { runMethod } from '../calls/life-cycle.ts';
 
 type Files = Readonly<Record<string, string | Uint8Array>>;
 
@@ -61,13 +62,14 @@ async function collectFiles(model: object, signal: AbortSignal | undefined): Pro
 export function toBytes(model: object, options: AbortOptions): Promise<Uint8Array<ArrayBuffer>>;
 /** Without options, it can be passed to `map`. */
 export function toBytes(model: object): Promise<Uint8Array<ArrayBuffer>>;
-export async function toBytes(
-  model: object,
-  ...extra: unknown[]
+export function toBytes(
+  ...args: [model: object, ...extra: unknown[]]
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const { signal } = readAbortOptions('toBytes', extra);
-  const files = await collectFiles(model, signal);
-  return runCooperatively((await import('../../../base/zip.ts')).createZip(files), signal);
+  return runMethod(args, async ([model, ...extra]) => {
+    const { signal } = readAbortOptions('toBytes', extra);
+    const files = await collectFiles(model, signal);
+    return runCooperatively((await import('../../../base/zip.ts')).createZip(files), signal);
+  });
 }
 
 const name = 'the byte array';

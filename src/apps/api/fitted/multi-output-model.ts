@@ -15,7 +15,7 @@ import { addFittedMembers, type FittedModel } from './fitted-model.ts';
 import { findFitted, type Fitted } from './fitted.ts';
 import { RegressionModel } from './regression-model.ts';
 import type { TargetModel } from './targets-model.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import { startSlice } from '../../../base/run-cooperatively.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { captureData } from '../inputs/capture-input.ts';
@@ -23,6 +23,7 @@ import type { Predictor } from './predictor.ts';
 import { createTargetsPredictor } from './targets-predictor.ts';
 import { declareNoOptions } from '../options/resolve-options.ts';
 import { isInFamily } from '../../../models/traits/families.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
 
 /** The columns of `y`, by the names of their targets. @throws ERR_CONFIG unless all rows have the same length */
 export function splitOutputs(y: LabelMatrix, width = y[0]?.length || 1): Record<string, LabelList> {
@@ -130,4 +131,10 @@ declareNoOptions(MultiOutputModel, ['predictOne']);
 // oxlint-disable-next-line no-unused-vars -- merged declarations must have the same parameters
 export interface MultiOutputModel<Output = number> extends FittedModel {}
 addFittedMembers(MultiOutputModel);
-declareAbortable(MultiOutputModel, ['predict', 'predictProba', 'predictLogProba', 'apply']);
+declareCalls(MultiOutputModel, {
+  predict: {},
+  predictProba: {},
+  predictLogProba: {},
+  apply: {},
+  score: true,
+});

@@ -16,7 +16,7 @@ import { withModelOnHost, type Fitted } from './fitted.ts';
 import { readRatings, type AnyId, type AnyPairs, type Pairs } from '../inputs/rating-rows.ts';
 import { mapIdsToRows, spellId } from '../inputs/ratings.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
-import { addSignal } from '../options/abort-options.ts';
+import { addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { limits } from '../../../base/limits.ts';
 import { nextTurn } from '../../../base/next-turn.ts';
 
@@ -39,7 +39,7 @@ export type UserRecommendations<User = Id, Item = Id> = {
 };
 
 /** Options of `MatrixFactorizationModel.recommendAll`. */
-export type RecommendAllOptions<User = AnyId, Item = Id> = {
+export type RecommendAllOptions<User = AnyId, Item = Id> = AbortOptions & {
   /** The users, in the order of the results; default: all users of the training data. */
   readonly users?: Iterable<User> | AsyncIterable<User>;
   /** Number of items for each user, at most 10,000; default 10. */
@@ -50,8 +50,6 @@ export type RecommendAllOptions<User = AnyId, Item = Id> = {
   readonly filter?: (item: Item) => boolean;
   /** Items with fewer ratings in the training data are left out; default 1. */
   readonly minRatings?: number;
-  /** Stops the iteration with ERR_ABORTED. */
-  readonly signal?: AbortSignal | undefined;
 };
 
 type Model = { readonly fitted: Fitted; readonly sides: IdMaps; readonly options: FitOptions };

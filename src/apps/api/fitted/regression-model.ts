@@ -38,10 +38,11 @@ import {
   predictStages,
 } from './ensemble-members.ts';
 import type { TreeMembers } from './tree-members.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
 import { truncateModel } from './truncate.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
 
 /** Options of a prediction that also returns its interval. */
 export type WithInterval = PredictOptions & { readonly interval: true };
@@ -324,7 +325,15 @@ export class RegressionModel {
 export interface RegressionModel extends SupervisedModel {}
 addSupervisedMembers(RegressionModel);
 declareNoOptions(RegressionModel, ['truncate']);
-declareAbortable(RegressionModel, ['shapValues'], marginKeys);
+declareCalls(RegressionModel, {
+  shapValues: marginKeys,
+  predict: true,
+  score: true,
+  report: true,
+  explain: true,
+  stagedPredict: true,
+  apply: true,
+});
 
 // `load` has the type of both kinds of model, so the compiler cannot catch these calls.
 for (const name of ['predictProba', 'predictLogProba', 'predictProbaOne', 'decisionFunction']) {

@@ -24,10 +24,12 @@ import type { InputData } from '../inputs/input-types.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
 import { captureData } from '../inputs/capture-input.ts';
 import { predictionOptions, type FitOptions } from '../estimators/estimator.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 
 /** A model of one target, such as `ClassificationModel` and `RegressionModel`. */
 export type TargetModel = {
@@ -171,4 +173,4 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   }
 }
 
-declareAbortable(TargetsModel, ['score', 'save']);
+declareCalls(TargetsModel, { score: metadataKeys, save: {}, predict: true });

@@ -1,23 +1,17 @@
 // Runs the user's callbacks during a job. They are called from timers and message handlers, where an exception would
 // end the process. This wrapper catches the exception, and fails the job with it instead.
-import { isError, isPromise } from '../../../base/built-ins.ts';
-import { applyWording, SystemError } from '../../../base/errors.ts';
+import { isPromise } from '../../../base/built-ins.ts';
+import { applyWording } from '../../../base/errors.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { libraryWording } from '../options/option-names.ts';
-import { onAbort, createAbortError } from '../../../base/abort.ts';
+import { onAbort } from '../../../base/abort.ts';
 import type { ExitStack } from '../../../base/exit-stack.ts';
+import { runDetached } from '../calls/context.ts';
+import { addAbortCause } from '../calls/errors.ts';
+import { reportLateFailure } from '../calls/warnings.ts';
 
 /** Calls a user callback, and catches its errors. */
 export type SafeCall = (callback: () => unknown) => void;
-
-/** An error from a thread or a queue does not know the caller's signal, and the platform throws only its reason. */
-function addAbortCause(thrown: unknown, signal: AbortSignal | undefined): unknown {
-  if (!signal?.aborted) return thrown;
-  if (thrown === signal.reason) return createAbortError(signal);
-  if (!(thrown instanceof SystemError) || thrown.code !== 'ERR_ABORTED') return thrown;
-  const value: unknown = signal.reason;
-  return Object.defineProperty(thrown, 'cause', { value, writable: true, configurable: true });
-}
 
 /** Returns a signal that fires when `signal` does or when a callback fails. The job then ends with the first callback's error. */
 export function guardCallbacks(
@@ -41,8 +35,7 @@ export function guardCallbacks(
       if (!isPromise(returned)) return;
       returned.catch((error: unknown) => {
         if (!finished) fail(error);
-        // Too late to fail the job, so only warn: an unhandled rejection would end the process.
-        else process.emitWarning(isError(error) ? error : String(error));
+        else reportLateFailure(error);
       });
     } catch (error) {
       fail(error);
@@ -64,5 +57,5 @@ export function callOption<Name extends string, Argument>(
   argument: Argument,
 ): unknown {
   requireType(name, options[name] ?? undefined, optionTypes.function);
-  return options[name]?.(argument);
+  return options[name] && runDetached(() => options[name]!(argument));
 }

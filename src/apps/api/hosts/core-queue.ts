@@ -16,6 +16,7 @@ export type CoreQueue = {
   take(threads: number, signal: AbortSignal): Promise<void> | undefined;
   /** Releases the cores that were acquired for `threads` threads. */
   end(threads: number): void;
+  isBusy(): boolean;
   /** Resolves when all pending jobs have ended. */
   drained(): Promise<void>;
 };
@@ -65,6 +66,7 @@ export function createCoreQueue(cores: number): CoreQueue {
       busy -= threads;
       startNext();
     },
+    isBusy: () => busy > 0,
     async drained() {
       if (busy > 0) await new Promise<void>((resolve) => drainListeners.push(resolve));
     },

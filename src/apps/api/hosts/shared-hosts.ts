@@ -14,6 +14,7 @@ import { borrowHost } from './borrow-host.ts';
 import { createCoreQueue, whenReady } from './core-queue.ts';
 import { createInlinePool } from './inline-pool.ts';
 import type { ThreadShare } from './thread-budget.ts';
+import { waitForCalls } from '../calls/life-cycle.ts';
 
 type HostRequest = {
   /** Selects the queue. Predictions have their own, so that they do not wait for fits, which may take hours. */
@@ -161,9 +162,10 @@ export const sharedHostPool = createHostPool({
 });
 
 /**
- * Ends the threads that fits and predictions of this process share, when all pending ones have finished. They also
- * end by themselves: after some time without work, and with the process.
+ * Waits until all calls that were made before it have settled. Then it ends the threads that they share, and frees their
+ * memory. Threads also end by themselves: after some time without work, and with the process.
  */
-export function close(): Promise<void> {
-  return sharedHostPool.close();
+export async function close(): Promise<void> {
+  await waitForCalls();
+  await sharedHostPool.close();
 }

@@ -10,7 +10,6 @@ import { splitColumnNames } from '../../../data/load/sample-options.ts';
 import { estimatorInfos } from '../estimators/estimator-info.ts';
 import { isLibraryModel } from '../fitted/library-model.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
-import { warnOnce } from '../options/resolve-options.ts';
 import { openList } from '../tables/sources.ts';
 import { isNumberArray } from './caller-arrays.ts';
 import { isFlatMatrix, type FlatMatrix } from './matrix.ts';
@@ -31,6 +30,7 @@ import {
   readValues,
   type Data,
 } from './selection.ts';
+import { warn } from '../calls/warnings.ts';
 
 /**
  * What the rows of a call mean. Your own estimator gets it as the third argument of `fit` and `score`, with a value for each
@@ -170,7 +170,7 @@ export function* routeMetadata<Rows>(
 }
 
 const warnUnweighted = (subject: string, reason: string) =>
-  warnOnce(`${subject} ignores the sample weights: ${reason}`, 'UNUSED_OPTION');
+  warn(`${subject} ignores the sample weights: ${reason}`, 'UNUSED_OPTION');
 
 /**
  * Calls a method of an estimator or a model with `options` as its last argument, if there are any. A user's own gets no

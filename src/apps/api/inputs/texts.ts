@@ -8,7 +8,7 @@ import { readOnHost, tableName } from '../tables/load-table.ts';
 import { forEachRow, isStream } from '../tables/sources.ts';
 import type { TextOptions } from '../../../data/corpus/options.ts';
 import { corpusOptions, stopWordsType, wordOptions } from '../../../jobs/options/input-options.ts';
-import { toOptionKeys, warnOnce, type OptionKeys } from '../options/resolve-options.ts';
+import { toOptionKeys, type OptionKeys } from '../options/resolve-options.ts';
 import { tableInternals, type DataTable } from '../tables/data-table.ts';
 import { findIndices, upTo } from '../../../base/lists.ts';
 import {
@@ -26,6 +26,7 @@ import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/
 import { checkSignal } from '../options/abort-options.ts';
 import { computeFromRows } from './row-list.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { warn } from '../calls/warnings.ts';
 
 /** Texts in a list, in a table with one column of strings, or in an iterable or async iterable, which is read once. Node also takes a dense or sparse matrix of word counts. */
 export type Texts =
@@ -59,7 +60,7 @@ function checkTexts(texts: readonly string[]): void {
 /** The sampler assigns whole tokens. Most TF-IDF weights are below 1/2, so plain or random rounding would lose their words. */
 function roundCount(count: number): number {
   if (!Number.isInteger(count))
-    warnOnce(
+    warn(
       'LatentDirichletAllocation rounds fractional word counts, to at least 1: pass raw counts rather than weights such as TF-IDF',
       'ROUNDED_COUNTS',
     );

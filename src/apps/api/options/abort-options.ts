@@ -12,12 +12,15 @@ import {
 import { throwIfAborted } from '../../../base/abort.ts';
 import { requireType, optionTypes } from '../../../base/option-types.ts';
 import { isStream } from '../tables/sources.ts';
+import type { WarningHandler } from '../calls/warning-types.ts';
 import { metadataKeys } from '../inputs/roles.ts';
 
-/** The option that every asynchronous call takes. */
+/** The options that every asynchronous call takes. */
 export type AbortOptions = {
   /** Cancels the call, which then rejects with ERR_ABORTED. The error's `cause` is the signal's reason. Default: none. */
   readonly signal?: AbortSignal | undefined;
+  /** Gets the warnings of the call, and of all calls in it. Default: they are process warnings. */
+  readonly onWarning?: WarningHandler | undefined;
 };
 
 const requireSignal = (signal: AbortSignal | undefined) =>

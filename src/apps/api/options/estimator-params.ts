@@ -19,7 +19,6 @@ import {
   rejectUnknownOptions,
   requireOptionsObject,
   toKeyTree,
-  warnOnce,
   type KeyTree,
 } from './resolve-options.ts';
 import { copySavedMark, findChanges, markAsSaved } from './saved-params.ts';
@@ -28,6 +27,7 @@ import { configError } from '../../../base/errors.ts';
 import { runTable } from '../../../models/core/options/run-options.ts';
 import { describeFix, describeRule, isAccepted, listFixedOptions } from './fixed-options.ts';
 import { addSources } from '../../../models/core/settings/sources.ts';
+import { warn } from '../calls/warnings.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
@@ -162,10 +162,7 @@ function adviseOnKey(model: ModelSpec, keys: KeyTree, name: string) {
 /** JavaScript cannot tell the count 1 from the fraction 1.0. */
 function warnOfOneFeature(table: OptionTable, { maxFeatures }: Params): void {
   if (maxFeatures !== 1 || table['maxFeatures']?.words?.['1']) return;
-  warnOnce(
-    "maxFeatures: 1 is one feature; for scikit-learn's 1.0, write 'all'",
-    'AMBIGUOUS_OPTION',
-  );
+  warn("maxFeatures: 1 is one feature; for scikit-learn's 1.0, write 'all'", 'AMBIGUOUS_OPTION');
 }
 
 export function createParamRules(model: ModelSpec, spec: ClassSpec) {

@@ -5,7 +5,7 @@ import type { ModelOptions } from '../../../models/core/options/options.ts';
 import { sumGivenWeights } from '../../../models/core/prepare/sample-weights.ts';
 import { getDefaultC, getDefaultLambda } from '../../../models/linear/shared/default-penalty.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { warnOnce } from './resolve-options.ts';
+import { warn } from '../calls/warnings.ts';
 
 /** The kind of regularization. `null` and `'none'` turn it off. */
 export type Penalty = 'l1' | 'l2' | 'elasticnet' | 'none' | null;
@@ -30,8 +30,7 @@ export function resolvePenalty({
   tol = unregularizedTol,
 }: PenaltyOptions): Omit<PenaltyOptions, 'penalty'> & Pick<ClassRules, 'isUnregularized'> {
   const isOff = penalty === null || penalty === 'none';
-  if (isOff && (C ?? Infinity) < unregularizedC)
-    warnOnce('penalty: null ignores C', 'UNUSED_OPTION');
+  if (isOff && (C ?? Infinity) < unregularizedC) warn('penalty: null ignores C', 'UNUSED_OPTION');
   if (isOff || C === Infinity) return { C: unregularizedC, l1Ratio: 0, tol, isUnregularized: true };
   if (penalty === 'elasticnet' && l1Ratio === undefined)
     throwConfigError("penalty: 'elasticnet' needs l1Ratio, such as 0.5");

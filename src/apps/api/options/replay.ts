@@ -16,10 +16,10 @@ import type { ModelOptions } from '../../../models/core/options/options.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { findFitted } from '../fitted/fitted.ts';
 import { formatForLibrary } from './option-names.ts';
-import { warnOnce } from './resolve-options.ts';
 import type { Labelling } from '../../../engine/dataset/dataset.ts';
 import { addSources, type OptionSources } from '../../../models/core/settings/sources.ts';
 import { omitUndefined } from '../../../base/optional-fields.ts';
+import { warn } from '../calls/warnings.ts';
 
 /** The options of a fit, with what its class has added. */
 export type ResolvedParams = FitOptions &
@@ -64,7 +64,7 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
     checkReplayedModel(className, estimator!);
   checkReplayedModel(model.name, source.model);
   if (settings === undefined)
-    warnOnce(formatForLibrary(incompleteReplayWarning), 'INCOMPLETE_SETTINGS');
+    warn(formatForLibrary(incompleteReplayWarning), 'INCOMPLETE_SETTINGS');
   const stored = source.settings.input?.['label']?.value;
   const isOtherLabel = typeof y === 'string' && y !== (stored ?? y);
   const replayed = selectReplayed(model, source, {

@@ -1,6 +1,5 @@
 // Checks every options object of the public API, and resolves aliases. An unknown key, a value of the wrong type and an
 // option with two values under two names are errors.
-import { limits } from '../../../base/limits.ts';
 import { suggestOption } from '../../../models/core/options/suggest-option.ts';
 import { configError, formatExcerpt, throwConfigError } from '../../../base/errors.ts';
 import { oneOf, optionTypes, type OptionType } from '../../../base/option-types.ts';
@@ -23,9 +22,9 @@ const findNestedKeys = (spec: KeySpec): KeyTree | undefined =>
       ? (spec as KeysOrType)[2]
       : (spec as KeyTree);
 
-/** Exactly the keys of `Options`: the compiler rejects a literal with a key too many or too few. */
+/** Exactly the keys of `Options`: the compiler rejects a literal with a key too many or too few. `runCall` takes `onWarning` out. */
 export type OptionKeys<Options, Alias extends string = never> = {
-  readonly [Name in Exclude<keyof Options, Alias>]: KeySpec;
+  readonly [Name in Exclude<keyof Options, Alias | 'onWarning'>]: KeySpec;
 };
 
 /** Exactly the keys of the nested options object `Name`. */
@@ -33,15 +32,7 @@ export type NestedKeys<Options, Name extends keyof Options> = OptionKeys<
   Extract<Options[Name], object>
 >;
 
-const warned = new Set<string>();
-
-/** Emits a process warning, the first time that it occurs. */
-export function warnOnce(message: string, code: string): void {
-  if (warned.has(message)) return;
-  if (warned.size === limits.rememberedWarningsMax) warned.clear();
-  warned.add(message);
-  process.emitWarning(message, { type: 'PerpetuumWarning', code });
-}
+export { warn as warnOnce } from '../calls/warnings.ts';
 
 /** False for lists, such as labels. */
 export const isOptionsObject = (value: unknown): value is Readonly<Record<string, unknown>> =>

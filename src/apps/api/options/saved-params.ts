@@ -26,11 +26,16 @@ export function markAsSaved(params: Params): Params {
 export const copySavedMark = ({ [savedKey]: mark }: Marked): object =>
   mark === undefined ? {} : { [savedKey]: mark };
 
+/** An estimator has copies of the lists and records in its options. */
+const isSame = (value: unknown, saved: unknown): boolean =>
+  Object.is(value, saved) ||
+  (typeof saved === 'object' && isJson(value) && JSON.stringify(value) === JSON.stringify(saved));
+
 /** The entries that differ from the saved ones. Undefined unless `params` come from a loaded model. */
 export function findChanges(params: (Params & Marked) | null): Params | undefined {
   const saved = savedValues.get(params?.[savedKey] ?? {});
   if (saved === undefined) return undefined;
-  const changes = Object.entries(params!).filter(([name, value]) => !Object.is(value, saved[name]));
+  const changes = Object.entries(params!).filter(([name, value]) => !isSame(value, saved[name]));
   return Object.fromEntries(changes);
 }
 
@@ -45,6 +50,7 @@ export const transientOptions: ReadonlySet<string> = new Set([
   'signal',
   'onProgress',
   'onMessage',
+  'onWarning',
 ]);
 
 /** Options that suit one machine. */

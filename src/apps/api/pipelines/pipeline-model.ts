@@ -42,12 +42,7 @@ import {
   markCaptured,
   captureRowOptions,
 } from '../inputs/capture-input.ts';
-import {
-  declareAbortable,
-  readAbortOptions,
-  checkSignal,
-  type AbortOptions,
-} from '../options/abort-options.ts';
+import { readAbortOptions, checkSignal, type AbortOptions } from '../options/abort-options.ts';
 import { isLibraryModel, findOffsetColumns, unwrapSearch } from '../fitted/library-model.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
@@ -64,6 +59,8 @@ import {
 import { omitUndefined } from '../../../base/optional-fields.ts';
 import { isFlatMatrix } from '../inputs/matrix.ts';
 import type { RowOptions } from '../../../models/anywhere/row-model.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
+import { runMethod } from '../calls/life-cycle.ts';
 
 /** The fitted last part of a pipeline. */
 export type FinalModel<Output, Y, P> = {
@@ -128,17 +125,23 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** The prediction of the final model for every row. */
-  readonly predict: { (X: Input, options: CallOptions): Promise<P[]>; (X: Input): Promise<P[]> } =
-    async (X: Input, ...extra: unknown[]) =>
+  readonly predict: { (X: Input, options: CallOptions): Promise<P[]>; (X: Input): Promise<P[]> } = (
+    ...args: [X: Input, ...extra: unknown[]]
+  ) =>
+    runMethod(args, ([X, ...extra]) =>
       this.#callFinal(
         'predict',
         X,
         readAbortOptions('predict', extra, marginKeys),
         'model with predict',
-      );
+      ),
+    );
 
   /** Evaluates the pipeline. Without `y`, the labels are in the column that was named to `fit`. */
-  readonly score = async (X: Input, y?: Y, options: MetadataOptions = {}): Promise<Metrics> => {
+  readonly score: (X: Input, y?: Y, options?: MetadataOptions) => Promise<Metrics> = (...args) =>
+    runMethod(args, (captured) => this.#score(...captured));
+
+  async #score(X: Input, y?: Y, options: MetadataOptions = {}): Promise<Metrics> {
     const call = captureRowOptions(resolveOptions('score', options, scoreKeys) ?? {});
     const target = y === undefined || y === this.columns.target ? this.columns.target : undefined;
     const { groups } =
@@ -161,7 +164,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     return withRowList(X, signal, (rows) =>
       readInSlices(rows, score(this, isShort(rows) ? rows : captureData(rows)), signal),
     );
-  };
+  }
 
   /** The offsets that bypass the transformer. A call may name the column that a part reads anyway. */
   #readOffsets(rows: unknown, call: MarginOptions) {
@@ -310,12 +313,13 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 }
 
-declareAbortable(
-  PipelineModel,
-  ['predictProba', 'predictLogProba', 'decisionFunction'],
-  marginKeys,
-);
-declareAbortable(PipelineModel, ['transform', 'save']);
+declareCalls(PipelineModel, {
+  predictProba: marginKeys,
+  predictLogProba: marginKeys,
+  decisionFunction: marginKeys,
+  transform: {},
+  save: {},
+});
 
 /** The parts to save, and the text of the card. @throws ERR_CONFIG if a part is not a model of the library */
 export function listPipelineParts(

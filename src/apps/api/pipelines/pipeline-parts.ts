@@ -1,5 +1,4 @@
 // Fits and clones a pipeline of two parts, a transformer and an estimator. Longer pipelines nest these.
-import { withCallerStack } from '../caller-stack.ts';
 import { configError } from '../../../base/errors.ts';
 import {
   estimatorInfos,
@@ -36,6 +35,7 @@ import {
   readMetadata,
   routeMetadata,
 } from '../inputs/row-metadata.ts';
+import { runMethod } from '../calls/life-cycle.ts';
 
 /** A part of a pipeline. A user's own part may lack `params` and `clone`. */
 export type Part = { readonly params?: object; clone?(changes: never): Part; fit?: unknown };
@@ -160,6 +160,26 @@ async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOp
   return new PipelineModel(step, model, columns as PipelineModel['columns']);
 }
 
+async function fitPipeline(
+  parts: Parts,
+  X: unknown,
+  y: unknown,
+  options?: FitCallOptions,
+): Promise<PipelineModel> {
+  // A user's own transformer gets its input as it is.
+  const copying = estimatorInfos.has(parts.step) ? parts.step.params : { copy: false };
+  const call = captureRowOptions(resolveFitOptions(options));
+  checkSignal(call.signal, X);
+  const [labels, held] = [captureLabels(y), findValidationRows(call, y)];
+  const validation = held && captureInput(captureRowOptions(held), copying);
+  const current = cloneParts(parts, {});
+  const fit = (rows: unknown) => fitParts(current, rows, labels, { ...call, validation });
+  return registerEstimator(
+    await withRows(parts, { X: captureData(X, copying), signal: call.signal }, fit),
+    createPipeline(current),
+  );
+}
+
 /** The pipeline of two estimators. */
 export function createPipeline(parts: Parts): Chain {
   const listParams = () =>
@@ -176,22 +196,7 @@ export function createPipeline(parts: Parts): Chain {
       return params;
     },
     clone: (changes = {}) => createPipeline(cloneParts(parts, changes)),
-    async fit(X, y, options) {
-      // A user's own transformer gets its input as it is.
-      const copying = estimatorInfos.has(parts.step) ? parts.step.params : { copy: false };
-      const call = captureRowOptions(resolveFitOptions(options));
-      checkSignal(call.signal, X);
-      const [labels, held] = [captureLabels(y), findValidationRows(call, y)];
-      const validation = held && captureInput(captureRowOptions(held), copying);
-      const current = cloneParts(parts, {});
-      const fit = (rows: unknown) => fitParts(current, rows, labels, { ...call, validation });
-      return registerEstimator(
-        await withCallerStack(() =>
-          withRows(parts, { X: captureData(X, copying), signal: call.signal }, fit),
-        ),
-        createPipeline(current),
-      );
-    },
+    fit: (...args) => runMethod(args, (captured) => fitPipeline(parts, ...captured)),
   };
   const infos = { step: estimatorInfos.get(parts.step), model: estimatorInfos.get(parts.model) };
   estimatorInfos.set(created, {

@@ -12,6 +12,7 @@ import {
   toKeyTree,
   rejectUnknownOptions,
 } from '../options/resolve-options.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
 
 type NamedStep = readonly [name: string, step: Part | 'passthrough' | null];
 
@@ -188,6 +189,8 @@ export class StepPipeline {
     });
   }
 }
+
+declareCalls(StepPipeline, { fit: true, fitTransform: true, fitPredict: true });
 
 Object.defineProperty(StepPipeline, 'name', { value: 'Pipeline' });
 Object.setPrototypeOf(StepPipeline.prototype, unfittedPrototype);

@@ -22,7 +22,7 @@ import { withRowList, computeFromRows } from '../inputs/row-list.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 import { isMatrix, type AnyData } from '../inputs/rows.ts';
 import type { Data } from '../inputs/selection.ts';
-import { declareAbortable, checkSignal, type AbortOptions } from '../options/abort-options.ts';
+import { checkSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import {
   runToCompletion,
@@ -34,6 +34,7 @@ import {
 } from '../../../base/steps.ts';
 import { captureData } from '../inputs/capture-input.ts';
 import { declareNoOptions, dropLabels } from '../options/resolve-options.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
 
 /** Options of `PolynomialFeatures`. */
 export type PolynomialFeaturesOptions = {
@@ -205,7 +206,7 @@ export class PolynomialFeaturesModel {
   }
 }
 
-declareAbortable(PolynomialFeaturesModel, ['transform']);
+declareCalls(PolynomialFeaturesModel, { transform: {} });
 declareNoOptions(PolynomialFeaturesModel, ['transformOne']);
 
 export interface PolynomialFeaturesModel extends FittedModel {}

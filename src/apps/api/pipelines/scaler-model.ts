@@ -9,9 +9,10 @@ import { trivialSummary } from '../fitted/plain-models.ts';
 import { computeFromRows } from '../inputs/row-list.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import type { Data } from '../inputs/selection.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import { runToCompletion, forEachInSteps, type Steps } from '../../../base/steps.ts';
 import { declareNoOptions } from '../options/resolve-options.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
 
 export type ColumnStatistics = Readonly<Record<'mean' | 'variance' | 'min' | 'max', number>>;
 
@@ -150,5 +151,5 @@ export class ScalerModel {
   }
 }
 
-declareAbortable(ScalerModel, ['transform', 'inverseTransform', 'save']);
+declareCalls(ScalerModel, { transform: {}, inverseTransform: {}, save: {} });
 declareNoOptions(ScalerModel, ['transformOne']);

@@ -1,7 +1,6 @@
 // Cross-validation of estimators: their scores, or their out-of-fold predictions.
 //
 //     const scores = await crossValidate(new LogisticRegression({ C: 0.1 }), rows, 'churned');
-import { withCallerStack } from '../caller-stack.ts';
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { setInAllParts, snapshotEstimator } from '../estimators/estimator-info.ts';
 import {
@@ -40,6 +39,7 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, mapInSteps } from '../../../base/steps.ts';
 import type { Split } from '../../../models/splits/attributes.ts';
 import { createClassFinder } from '../../../data/cells/answers.ts';
+import { runCall } from '../calls/life-cycle.ts';
 
 /** Options of `crossValidate`. */
 export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
@@ -69,7 +69,7 @@ export type CrossValPredictOptions<Method = 'predict'> = FoldOptions & {
 };
 
 /** Fits a model to each fold, and passes it to `use` with the fold's test rows. */
-async function fitFolds<Fitted extends Evaluated, T>(
+async function mapFolds<Fitted extends Evaluated, T>(
   {
     model: given,
     X,
@@ -117,8 +117,6 @@ async function fitFolds<Fitted extends Evaluated, T>(
   return { folds, results };
 }
 
-const mapFolds: typeof fitFolds = (...args) => withCallerStack(() => fitFolds(...args));
-
 function* listIndices(splits: readonly Split[]) {
   const indices = { train: [] as number[][], test: [] as number[][] };
   for (const { train, holdout } of splits) {
@@ -137,7 +135,7 @@ type ScoresOf<Fitted extends Evaluated> = Awaited<ReturnType<Fitted['score']>>;
  * The list also has scikit-learn's columns, such as `testScore`, `testAccuracy` and `fitTime`.
  * @example const scores = await crossValidate(new LogisticRegression(), customers, 'churned', { cv: 10 });
  */
-export async function crossValidate<
+export function crossValidate<
   Model,
   Fitted extends Evaluated = FittedBy<Model>,
   R extends AnyRow = AnyRow,
@@ -154,39 +152,41 @@ export async function crossValidate<
       readonly indices?: Readonly<Record<'train' | 'test', number[][]>>;
     }
 > {
-  const resolved = resolveOptions(
-    'crossValidate',
-    options as CrossValidateOptions<Evaluated, unknown>,
-    {
-      ...foldKeys,
-      scoring: true,
-      returnTrainScore: 'boolean',
-      returnEstimator: 'boolean',
-      returnIndices: 'boolean',
-    },
-  );
-  const models: Fitted[] = [];
-  const { folds, results } = await mapFolds(
-    { model, X, y },
-    resolved,
-    (fold: FittedFold<Fitted>, index, signal) => {
-      if (resolved.returnEstimator) models[index] = fold.fitted;
-      return scoreFold(fold, { ...resolved, signal });
-    },
-  );
-  const list = tabulateFolds(results, resolved.scoring);
-  for (const { key, metric } of listScores(resolved.scoring)) {
-    if (list.some((metrics) => key in metrics)) continue;
-    throwConfigError(
-      `crossValidate has no metric ${String(metric)} here: it reports ${Object.keys(list[0]!).join(', ')}`,
+  return runCall(options, async (options) => {
+    const resolved = resolveOptions(
+      'crossValidate',
+      options as CrossValidateOptions<Evaluated, unknown>,
+      {
+        ...foldKeys,
+        scoring: true,
+        returnTrainScore: 'boolean',
+        returnEstimator: 'boolean',
+        returnIndices: 'boolean',
+      },
     );
-  }
-  if (resolved.returnEstimator) Object.defineProperty(list, 'estimator', { value: models });
-  if (resolved.returnIndices) {
-    const value = await runCooperatively(listIndices(folds.splits), resolved.signal);
-    Object.defineProperty(list, 'indices', { value });
-  }
-  return list as never;
+    const models: Fitted[] = [];
+    const { folds, results } = await mapFolds(
+      { model, X, y },
+      resolved,
+      (fold: FittedFold<Fitted>, index, signal) => {
+        if (resolved.returnEstimator) models[index] = fold.fitted;
+        return scoreFold(fold, { ...resolved, signal });
+      },
+    );
+    const list = tabulateFolds(results, resolved.scoring);
+    for (const { key, metric } of listScores(resolved.scoring)) {
+      if (list.some((metrics) => key in metrics)) continue;
+      throwConfigError(
+        `crossValidate has no metric ${String(metric)} here: it reports ${Object.keys(list[0]!).join(', ')}`,
+      );
+    }
+    if (resolved.returnEstimator) Object.defineProperty(list, 'estimator', { value: models });
+    if (resolved.returnIndices) {
+      const value = await runCooperatively(listIndices(folds.splits), resolved.signal);
+      Object.defineProperty(list, 'indices', { value });
+    }
+    return list as never;
+  });
 }
 
 /**
@@ -194,7 +194,7 @@ export async function crossValidate<
  * @example const scores = await crossValScore(new LogisticRegression(), X, y, { cv: 5, scoring: 'roc_auc' });
  * @throws ERR_CONFIG for an unknown option or metric
  */
-export async function crossValScore<
+export function crossValScore<
   Model,
   Fitted extends Evaluated = FittedBy<Model>,
   R extends AnyRow = AnyRow,
@@ -205,9 +205,11 @@ export async function crossValScore<
   y?: ColumnOf<R, T> | LabelList,
   options: CrossValScoreOptions<NoInfer<Fitted>, NoInfer<R>> = {},
 ): Promise<number[]> {
-  rejectUnknownOptions('crossValScore', options, { ...foldKeys, scoring: true });
-  resolveScoring(options.scoring);
-  return (await scoreFolds({ model, X, y }, options)).testScore;
+  return runCall(options, async (options) => {
+    rejectUnknownOptions('crossValScore', options, { ...foldKeys, scoring: true });
+    resolveScoring(options.scoring);
+    return (await scoreFolds({ model, X, y }, options)).testScore;
+  });
 }
 
 /** Cross-validates by one metric. */
@@ -230,7 +232,7 @@ type RowResult<Method> = Method extends (X: never) => Promise<readonly (infer P)
  * the order of the sorted classes. With `time`, rows that no fold tests, such as the earliest, get `undefined`.
  * @example const predicted = await crossValPredict(new LogisticRegression(), customers, 'churned');
  */
-export async function crossValPredict<
+export function crossValPredict<
   Model,
   Fitted extends Evaluated = FittedBy<Model>,
   R extends AnyRow = AnyRow,
@@ -243,37 +245,39 @@ export async function crossValPredict<
   y?: ColumnOf<R, T> | LabelList,
   options: CrossValPredictOptions<Method> = {},
 ): Promise<RowResult<Fitted[Method & keyof Fitted]>[]> {
-  const resolved = resolveOptions('crossValPredict', options as CrossValPredictOptions<string>, {
-    ...foldKeys,
-    method: true,
-  });
-  const { method = 'predict' } = resolved;
-  const { folds, results } = await mapFolds(
-    { model, X, y, keepsRows: true },
-    resolved,
-    async ({ fitted, test }, _, signal) => ({
-      rows: await callMethod(fitted, method, { ...test, signal }),
-      classes: (fitted as { readonly classes?: readonly ClassLabel[] }).classes ?? [],
-    }),
-  );
-  // The training rows of a fold may lack a class.
-  const allClasses = listClasses(results.flatMap(({ classes }) => classes)).map(String);
-  const predictions = Array<unknown>(countRows(folds.rows.X)).fill(undefined);
-  for (const [fold, { rows, classes }] of results.entries()) {
-    const findClass = createClassFinder(classes.map(String));
-    const columns = allClasses.map((name) => findClass(name) ?? -1);
-    const hasColumns = /^predict_?proba/i.test(method) && classes.length > 0;
-    const { holdout } = folds.splits[fold]!;
-    const placing = forEachInSteps(holdout.length, cellCost * (1 + columns.length), (i) => {
-      const row = holdout[i]!;
-      if (predictions[row] !== undefined)
-        throw configError(
-          'crossValPredict needs test sets that do not overlap',
-          `row ${row} twice`,
-        );
-      predictions[row] = hasColumns ? columns.map((k) => (rows[i] as number[])[k] ?? 0) : rows[i];
+  return runCall(options, async (options) => {
+    const resolved = resolveOptions('crossValPredict', options as CrossValPredictOptions<string>, {
+      ...foldKeys,
+      method: true,
     });
-    await runCooperatively(placing, resolved.signal);
-  }
-  return predictions as never;
+    const { method = 'predict' } = resolved;
+    const { folds, results } = await mapFolds(
+      { model, X, y, keepsRows: true },
+      resolved,
+      async ({ fitted, test }, _, signal) => ({
+        rows: await callMethod(fitted, method, { ...test, signal }),
+        classes: (fitted as { readonly classes?: readonly ClassLabel[] }).classes ?? [],
+      }),
+    );
+    // The training rows of a fold may lack a class.
+    const allClasses = listClasses(results.flatMap(({ classes }) => classes)).map(String);
+    const predictions = Array<unknown>(countRows(folds.rows.X)).fill(undefined);
+    for (const [fold, { rows, classes }] of results.entries()) {
+      const findClass = createClassFinder(classes.map(String));
+      const columns = allClasses.map((name) => findClass(name) ?? -1);
+      const hasColumns = /^predict_?proba/i.test(method) && classes.length > 0;
+      const { holdout } = folds.splits[fold]!;
+      const placing = forEachInSteps(holdout.length, cellCost * (1 + columns.length), (i) => {
+        const row = holdout[i]!;
+        if (predictions[row] !== undefined)
+          throw configError(
+            'crossValPredict needs test sets that do not overlap',
+            `row ${row} twice`,
+          );
+        predictions[row] = hasColumns ? columns.map((k) => (rows[i] as number[])[k] ?? 0) : rows[i];
+      });
+      await runCooperatively(placing, resolved.signal);
+    }
+    return predictions as never;
+  });
 }

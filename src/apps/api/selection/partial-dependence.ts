@@ -21,6 +21,7 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 import { isLibraryModel } from '../fitted/library-model.ts';
 import { findDecision } from '../fitted/decision.ts';
+import { runCall } from '../calls/life-cycle.ts';
 
 type Feature = string | number;
 
@@ -125,57 +126,59 @@ export function partialDependence<
     Rows extends Numbers ? number : GridValue
   >
 > {
-  requireOptionsObject('partialDependence', options, keys);
-  const { customValues = {}, ...named } = captureRowOptions({ ...options });
-  const run = <T>(steps: Steps<T>) => runCooperatively(steps, named.signal);
-  return withCapturedRows({}, { X, y: undefined, signal: named.signal }, async (data) => {
-    rejectUnknownOptions('partialDependence', named, keys);
+  return runCall(options, async (options) => {
+    requireOptionsObject('partialDependence', options, keys);
+    const { customValues = {}, ...named } = captureRowOptions({ ...options });
     const list = [features].flat() as Feature[];
-    const { places, cells, replace } = await run(openFeatures(data, list));
-    const gridValues: GridValue[][] = [];
-    for (const [i, feature] of list.entries())
-      gridValues.push([
-        ...(customValues[feature] ??
-          (await run(createGrid({ model, place: places[i]!, cells: cells[i]! }, named)))),
-      ]);
-    if (gridValues.some(({ length }) => length === 0))
-      throw configError('each feature must have a value', list);
-    const decision = findDecision(model);
-    const usual = decision.classes?.length ? 'predictProba' : 'predict';
-    const { responseMethod = usual, kind = 'average' } = options;
-    const { weights = new Float64Array(cells[0]!.length).fill(1) } = await run(
-      readRowValues(data, { sampleWeight: named.sampleWeight }),
-    );
-    const [firsts, seconds] = gridValues as [GridValue[], GridValue[]?];
-    const points: { means: number[]; rows: number[][] }[] = [];
-    for (const values of firsts.flatMap((a) => seconds?.map((b) => [a, b]) ?? [[a]])) {
-      const changed = await run(replace(values));
-      if (isLibraryModel(model)) markCaptured(changed);
-      const request = { X: changed, metadata: named, signal: named.signal };
-      const all = await callMethod(model, responseMethod, request);
-      const responses = selectResponse(responseMethod, all, decision);
-      const { rows, means } = await run(averageResponses(responses, weights));
-      points.push({ means, rows: kind === 'average' ? [] : rows });
-    }
-    const toCurve = (read: (point: (typeof points)[number]) => number) =>
-      firsts.map(
-        (_, a) =>
-          seconds?.map((__, b) => read(points[a * seconds.length + b]!)) ?? read(points[a]!),
+    const run = <T>(steps: Steps<T>) => runCooperatively(steps, named.signal);
+    return withCapturedRows({}, { X, y: undefined, signal: named.signal }, async (data) => {
+      rejectUnknownOptions('partialDependence', named, keys);
+      const { places, cells, replace } = await run(openFeatures(data, list));
+      const gridValues: GridValue[][] = [];
+      for (const [i, feature] of list.entries())
+        gridValues.push([
+          ...(customValues[feature] ??
+            (await run(createGrid({ model, place: places[i]!, cells: cells[i]! }, named)))),
+        ]);
+      if (gridValues.some(({ length }) => length === 0))
+        throw configError('each feature must have a value', list);
+      const decision = findDecision(model);
+      const usual = decision.classes?.length ? 'predictProba' : 'predict';
+      const { responseMethod = usual, kind = 'average' } = options;
+      const { weights = new Float64Array(cells[0]!.length).fill(1) } = await run(
+        readRowValues(data, { sampleWeight: named.sampleWeight }),
       );
-    const { means: outputs, rows } = points[0]!;
-    const individual = [];
-    for (const k of rows.length === 0 ? [] : outputs.keys())
-      individual.push(
-        await run(
-          mapInSteps(rows.length, cellCost * points.length, (i) =>
-            toCurve((point) => point.rows[i]![k]!),
+      const [firsts, seconds] = gridValues as [GridValue[], GridValue[]?];
+      const points: { means: number[]; rows: number[][] }[] = [];
+      for (const values of firsts.flatMap((a) => seconds?.map((b) => [a, b]) ?? [[a]])) {
+        const changed = await run(replace(values));
+        if (isLibraryModel(model)) markCaptured(changed);
+        const request = { X: changed, metadata: named, signal: named.signal };
+        const all = await callMethod(model, responseMethod, request);
+        const responses = selectResponse(responseMethod, all, decision);
+        const { rows, means } = await run(averageResponses(responses, weights));
+        points.push({ means, rows: kind === 'average' ? [] : rows });
+      }
+      const toCurve = (read: (point: (typeof points)[number]) => number) =>
+        firsts.map(
+          (_, a) =>
+            seconds?.map((__, b) => read(points[a * seconds.length + b]!)) ?? read(points[a]!),
+        );
+      const { means: outputs, rows } = points[0]!;
+      const individual = [];
+      for (const k of rows.length === 0 ? [] : outputs.keys())
+        individual.push(
+          await run(
+            mapInSteps(rows.length, cellCost * points.length, (i) =>
+              toCurve((point) => point.rows[i]![k]!),
+            ),
           ),
-        ),
-      );
-    return {
-      gridValues,
-      average: outputs.map((_, k) => toCurve(({ means }) => means[k]!)),
-      individual,
-    } as never;
+        );
+      return {
+        gridValues,
+        average: outputs.map((_, k) => toCurve(({ means }) => means[k]!)),
+        individual,
+      } as never;
+    });
   });
 }

@@ -55,6 +55,7 @@ import {
   pickMetadata,
   readMetadata,
 } from '../inputs/row-metadata.ts';
+import { runCall } from '../calls/life-cycle.ts';
 
 /** Options of `permutationImportance`. */
 export type PermutationImportanceOptions<Fitted = never> = WeightOptions &
@@ -156,57 +157,59 @@ function* listFeatures(
  * @example const { importancesMean } = await permutationImportance(model, XTest, yTest, { nRepeats: 10 });
  * @throws ERR_CONFIG for an unknown option or metric, or a sparse matrix; ERR_NOT_FINITE if a function returns NaN
  */
-export async function permutationImportance<Fitted extends Evaluated>(
+export function permutationImportance<Fitted extends Evaluated>(
   model: Fitted,
   X: AnyData,
   y?: string | LabelList,
   options: PermutationImportanceOptions<NoInfer<Fitted>> = {},
 ): Promise<PermutationImportances> {
-  rejectUnknownOptions('permutationImportance', options, keys);
-  const { nRepeats: repeats = 5, randomState = 1, signal, ...given } = captureRowOptions(options);
-  checkCount('nRepeats', repeats);
-  resolveScoring(options.scoring);
-  const scoring = options.scoring as Scoring;
-  return withCapturedRows({}, { X, y: y ?? undefined, signal }, async (rows, target) => {
-    const weighing = readMetadata(rows, { sampleWeight: given.sampleWeight });
-    const metadata = {
-      ...pickMetadata<MarginOptions>(given, isOffset),
-      ...(await runCooperatively(weighing, signal)),
-    };
-    const score = async (part: Data) => {
-      const metrics = await scorePart(
-        model,
-        { X: part, y: target, metadata },
-        { scoring, isAlone: true, signal },
-      );
-      const fault = describeNaNScore(metrics, listScores(scoring)[0]);
-      if (fault !== undefined) throw new SystemError('ERR_NOT_FINITE', fault);
-      return metrics;
-    };
-    const baseline = await score(rows);
-    const { key } = chooseScore([baseline], scoring);
-    const named = [given, findOffsetColumns(model)].flatMap((own) =>
-      listMetadataColumns(rows, own),
-    );
-    const isPrivate = findFitted(model) !== undefined && typeof scoring !== 'function';
-    const choice = { excluded: [target, ...named], isPrivate };
-    const features = await runCooperatively(listFeatures(model, rows, choice), signal);
-    const importances = features.map((): number[] => []);
-    for (const [column, feature] of features.entries()) {
-      for (const order of drawShuffles(countRows(rows), { seed: randomState, column, repeats })) {
-        const shuffled = await runCooperatively(feature.reorder(order), signal);
-        if (isLibraryModel(model) && typeof scoring !== 'function') markCaptured(shuffled);
-        importances[column]!.push(
-          signedScore(baseline, key) - signedScore(await score(shuffled), key),
+  return runCall(options, async (options) => {
+    rejectUnknownOptions('permutationImportance', options, keys);
+    const { nRepeats: repeats = 5, randomState = 1, signal, ...given } = captureRowOptions(options);
+    checkCount('nRepeats', repeats);
+    resolveScoring(options.scoring);
+    const scoring = options.scoring as Scoring;
+    return withCapturedRows({}, { X, y: y ?? undefined, signal }, async (rows, target) => {
+      const weighing = readMetadata(rows, { sampleWeight: given.sampleWeight });
+      const metadata = {
+        ...pickMetadata<MarginOptions>(given, isOffset),
+        ...(await runCooperatively(weighing, signal)),
+      };
+      const score = async (part: Data) => {
+        const metrics = await scorePart(
+          model,
+          { X: part, y: target, metadata },
+          { scoring, isAlone: true, signal },
         );
+        const fault = describeNaNScore(metrics, listScores(scoring)[0]);
+        if (fault !== undefined) throw new SystemError('ERR_NOT_FINITE', fault);
+        return metrics;
+      };
+      const baseline = await score(rows);
+      const { key } = chooseScore([baseline], scoring);
+      const named = [given, findOffsetColumns(model)].flatMap((own) =>
+        listMetadataColumns(rows, own),
+      );
+      const isPrivate = findFitted(model) !== undefined && typeof scoring !== 'function';
+      const choice = { excluded: [target, ...named], isPrivate };
+      const features = await runCooperatively(listFeatures(model, rows, choice), signal);
+      const importances = features.map((): number[] => []);
+      for (const [column, feature] of features.entries()) {
+        for (const order of drawShuffles(countRows(rows), { seed: randomState, column, repeats })) {
+          const shuffled = await runCooperatively(feature.reorder(order), signal);
+          if (isLibraryModel(model) && typeof scoring !== 'function') markCaptured(shuffled);
+          importances[column]!.push(
+            signedScore(baseline, key) - signedScore(await score(shuffled), key),
+          );
+        }
       }
-    }
-    const summaries = importances.map(summarizeScores);
-    return {
-      featureNames: features.map(({ name }) => name),
-      importances,
-      importancesMean: summaries.map(({ mean }) => mean),
-      importancesStd: summaries.map(({ std }) => std),
-    };
+      const summaries = importances.map(summarizeScores);
+      return {
+        featureNames: features.map(({ name }) => name),
+        importances,
+        importancesMean: summaries.map(({ mean }) => mean),
+        importancesStd: summaries.map(({ std }) => std),
+      };
+    });
   });
 }

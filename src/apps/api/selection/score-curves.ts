@@ -8,7 +8,7 @@ import type { LabelList } from '../inputs/labels.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import { toNamedTuple } from '../named-tuple.ts';
-import { rejectUnknownOptions, warnOnce } from '../options/resolve-options.ts';
+import { rejectUnknownOptions } from '../options/resolve-options.ts';
 import { scoreFolds, type CrossValScoreOptions } from './cross-validation.ts';
 import { areRowsPrivate } from './private-rows.ts';
 import { createFolds, foldKeys, type AnyEstimator, type FittedBy } from './folds.ts';
@@ -17,6 +17,8 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { toSteps, type Steps } from '../../../base/steps.ts';
 import { rankClasses, type RowOrder, type Split } from '../../../models/splits/attributes.ts';
 import { toFoldSource } from './split-lists.ts';
+import { warn } from '../calls/warnings.ts';
+import { runCall } from '../calls/life-cycle.ts';
 
 /** Options of `learningCurve`. */
 export type LearningCurveOptions<Fitted = never> = CrossValScoreOptions<Fitted> & {
@@ -52,7 +54,7 @@ function skipPoint({ splits, subset }: Point, error: unknown) {
   const isRefusal = error instanceof SystemError && ['ERR_DATA', 'ERR_CONFIG'].includes(error.code);
   if (subset === undefined || !isRefusal) throw error;
   const text = `learningCurve has no scores for ${subset} rows: ${error.message}`;
-  warnOnce(text, 'TOO_FEW_ROWS');
+  warn(text, 'TOO_FEW_ROWS');
   return { trainScore: splits.map(() => NaN), testScore: splits.map(() => NaN) };
 }
 
@@ -129,61 +131,69 @@ function drawRows(rows: Int32Array, size: number, prng: Prng, { strata, strataCo
  * Scores an estimator on growing random subsets of each fold's training rows. If the test scores still rise, more rows would help.
  * @example const { trainSizes, testScores } = await learningCurve(new Ridge(), houses, 'price', { trainSizes: [0.5, 1] });
  */
-export async function learningCurve<Model>(
+export function learningCurve<Model>(
   model: Model & AnyEstimator,
   X: AnyData,
   y?: string | LabelList,
   options: LearningCurveOptions<FittedBy<Model>> = {},
 ): Promise<CurveScores & { trainSizes: number[] } & readonly [number[], number[][], number[][]]> {
-  rejectUnknownOptions('learningCurve', options, { ...foldKeys, scoring: true, trainSizes: true });
-  const { trainSizes: sizes = [0.1, 0.325, 0.55, 0.775, 1], ...others } = options;
-  let trainSizes: number[] = [];
-  const scores = await scorePoints({ model, X, y }, others, function* (folds, classLabels) {
-    const prng = createPrng(options.randomState ?? 1);
-    const [states, lengths]: [PrngState[], number[]] = [[], []];
-    for (const { train } of folds) {
-      states.push(prng.state());
-      lengths.push(shuffle(prng, train.slice()).length);
-      yield;
-    }
-    const classes = yield* rankClasses(classLabels, Infinity);
-    trainSizes = resolveSizes(sizes, minBy(lengths, Number));
-    return trainSizes.map((size) => ({
-      subset: size < trainSizes.at(-1)! ? size : undefined,
-      splits: folds.map((fold, i) => ({
-        get train() {
-          return drawRows(fold.train, size, resumePrng(states[i]!), classes);
-        },
-        holdout: fold.holdout,
-      })),
-    }));
+  return runCall(options, async (options) => {
+    rejectUnknownOptions('learningCurve', options, {
+      ...foldKeys,
+      scoring: true,
+      trainSizes: true,
+    });
+    const { trainSizes: sizes = [0.1, 0.325, 0.55, 0.775, 1], ...others } = options;
+    let trainSizes: number[] = [];
+    const scores = await scorePoints({ model, X, y }, others, function* (folds, classLabels) {
+      const prng = createPrng(options.randomState ?? 1);
+      const [states, lengths]: [PrngState[], number[]] = [[], []];
+      for (const { train } of folds) {
+        states.push(prng.state());
+        lengths.push(shuffle(prng, train.slice()).length);
+        yield;
+      }
+      const classes = yield* rankClasses(classLabels, Infinity);
+      trainSizes = resolveSizes(sizes, minBy(lengths, Number));
+      return trainSizes.map((size) => ({
+        subset: size < trainSizes.at(-1)! ? size : undefined,
+        splits: folds.map((fold, i) => ({
+          get train() {
+            return drawRows(fold.train, size, resumePrng(states[i]!), classes);
+          },
+          holdout: fold.holdout,
+        })),
+      }));
+    });
+    return toNamedTuple({ trainSizes, ...scores });
   });
-  return toNamedTuple({ trainSizes, ...scores });
 }
 
 /**
  * Scores an estimator for each value of one hyperparameter, on the same folds.
  * @example const { testScores } = await validationCurve(new Ridge(), X, y, { paramName: 'alpha', paramRange: [0.1, 10] });
  */
-export async function validationCurve<Model>(
+export function validationCurve<Model>(
   model: Model & AnyEstimator,
   X: AnyData,
   y: string | LabelList | undefined,
   options: ValidationCurveOptions<FittedBy<Model>>,
 ): Promise<CurveScores & readonly [number[][], number[][]]> {
-  rejectUnknownOptions('validationCurve', options, {
-    ...foldKeys,
-    scoring: true,
-    paramName: true,
-    paramRange: true,
+  return runCall(options, async (options) => {
+    rejectUnknownOptions('validationCurve', options, {
+      ...foldKeys,
+      scoring: true,
+      paramName: true,
+      paramRange: true,
+    });
+    const { paramName, paramRange, ...others } = { ...options };
+    if (typeof paramName !== 'string' || !(paramRange?.length > 0))
+      throw configError(
+        "validationCurve needs options such as { paramName: 'alpha', paramRange: [0.1, 1] }",
+        options,
+      );
+    const plan: Plan = (splits) =>
+      toSteps(Array.from(paramRange, (value) => ({ changes: { [paramName]: value }, splits })));
+    return toNamedTuple(await scorePoints({ model, X, y }, others as never, plan));
   });
-  const { paramName, paramRange, ...others } = { ...options };
-  if (typeof paramName !== 'string' || !(paramRange?.length > 0))
-    throw configError(
-      "validationCurve needs options such as { paramName: 'alpha', paramRange: [0.1, 1] }",
-      options,
-    );
-  const plan: Plan = (splits) =>
-    toSteps(Array.from(paramRange, (value) => ({ changes: { [paramName]: value }, splits })));
-  return toNamedTuple(await scorePoints({ model, X, y }, others as never, plan));
 }

@@ -20,13 +20,15 @@ import {
 } from './search.ts';
 import { unfittedPrototype } from '../estimators/unfitted.ts';
 import type { SearchResult } from '../results.ts';
-import { splitSignal, addSignal } from '../options/abort-options.ts';
+import { splitSignal, addSignal, type AbortOptions } from '../options/abort-options.ts';
 import type { MetadataOptions } from '../inputs/row-values.ts';
 import { metadataKeys } from '../inputs/roles.ts';
 import { estimatorInfos, findNamedPositive } from '../estimators/estimator-info.ts';
 import { pickMetadata } from '../inputs/row-metadata.ts';
 import { listScores, type Scoring } from './scoring.ts';
 import { clonePart } from '../pipelines/pipeline-parts.ts';
+import { runMethod } from '../calls/life-cycle.ts';
+import { captureOptions } from '../calls/capture-options.ts';
 
 const delegated = [
   'predict',
@@ -106,9 +108,10 @@ function configureSearch(own: object, kind: SearchKind, args: readonly unknown[]
   const { name, keys, spaceKey } = kind;
   requireOptionsObject(name, args[2], keys);
   const [first, second, third] = args as SearchParams[];
-  const params =
-    args.length > 1 ? { estimator: first, [spaceKey]: second, ...third } : { ...first };
-  const { estimator, [spaceKey]: space, refit, ...rest } = params as SearchParams;
+  const params = captureOptions(
+    args.length > 1 ? { estimator: first, [spaceKey]: second, ...third } : { ...first },
+  );
+  const { estimator, [spaceKey]: space, refit, onWarning, ...rest } = params as SearchParams;
   const [model, options] = [estimator as Estimator<object, Evaluated>, rest as GridOptions];
   if (typeof model?.fit !== 'function' || typeof space !== 'object') {
     const rule = `the arguments must be as in new ${name}(estimator, { maxDepth: [4, 8] }, { cv: 5 })`;
@@ -139,7 +142,9 @@ function configureSearch(own: object, kind: SearchKind, args: readonly unknown[]
     const request = { model, space: space!, X, y, refit: refit as string, metadata };
     return delegate(await search(kind.method, request, addSignal(options, signal)));
   }
-  Object.assign(own, { params, clone, fit });
+  const fitInCall = (...data: Parameters<typeof fit>) =>
+    runMethod(data, (captured) => fit(...captured), { onWarning } as AbortOptions);
+  Object.assign(own, { params, clone, fit: fitInCall });
   const inner = estimatorInfos.get(model);
   const isKnown = listScores(options.scoring as Scoring).every(
     ({ metric }) => typeof metric === 'string',

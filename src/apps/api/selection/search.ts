@@ -1,7 +1,6 @@
 // Hyperparameter search with estimators. A trial is an ordinary `fit` and `score` on the rows of a fold, so pipelines
 // and users' estimators can be searched, too. src/models/search decides which trials run.
 import { isSet } from '../../../base/built-ins.ts';
-import { withCallerStack } from '../caller-stack.ts';
 import { parseBudget } from '../../../base/seconds.ts';
 import { callOption } from '../hosts/callbacks.ts';
 import {
@@ -52,6 +51,7 @@ import { synonyms, toThreadCount } from '../options/option-values.ts';
 import type { SearchResult } from '../results.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { MetadataOptions } from '../inputs/row-values.ts';
+import { runCall } from '../calls/life-cycle.ts';
 
 /** The values to try for each option. */
 export type Grid<Params> = { readonly [Name in keyof Params]?: readonly Params[Name][] };
@@ -139,16 +139,14 @@ export async function search<Params, Fitted>(
   requireOptionsObject(`${method}Search`, options, gridKeys);
   rejectConflicts(`${method}Search`, options, synonyms);
   const [rules, metadata] = [captureRowOptions(options), captureRowOptions(call.metadata ?? {})];
-  return withCallerStack(() =>
-    withCapturedRows(
-      model,
-      {
-        ...call,
-        signal: options.signal,
-        isPrivate: areRowsPrivate(model, { ...options, space: call.space }),
-      },
-      (X, y) => searchRows<Params, Fitted>(method, { ...call, model, X, y, metadata }, rules),
-    ),
+  return withCapturedRows(
+    model,
+    {
+      ...call,
+      signal: options.signal,
+      isPrivate: areRowsPrivate(model, { ...options, space: call.space }),
+    },
+    (X, y) => searchRows<Params, Fitted>(method, { ...call, model, X, y, metadata }, rules),
   );
 }
 
@@ -265,7 +263,7 @@ export function gridSearch<
   y?: ColumnOf<R, T> | LabelList,
   options: GridOptions<NoInfer<Fitted>, NoInfer<R>> = {},
 ): Promise<SearchResult<Params, Fitted>> {
-  return search('grid', { model, space: grid, X, y }, options);
+  return runCall(options, (own) => search('grid', { model, space: grid, X, y }, own));
 }
 
 /**
@@ -286,7 +284,7 @@ export function randomSearch<
   y?: ColumnOf<R, T> | LabelList,
   options: SearchOptions<NoInfer<Fitted>, NoInfer<R>> = {},
 ): Promise<SearchResult<Params, Fitted>> {
-  return search('random', { model, space, X, y }, options);
+  return runCall(options, (own) => search('random', { model, space, X, y }, own));
 }
 
 /**
@@ -307,5 +305,5 @@ export function halvingSearch<
   y?: ColumnOf<R, T> | LabelList,
   options: SearchOptions<NoInfer<Fitted>, NoInfer<R>> = {},
 ): Promise<SearchResult<Params, Fitted>> {
-  return search('halving', { model, space, X, y }, options);
+  return runCall(options, (own) => search('halving', { model, space, X, y }, own));
 }

@@ -16,7 +16,6 @@ import {
   checkExtraArguments,
   requireOptionsObject,
   rejectUnknownOptions,
-  warnOnce,
   type KeyTree,
 } from '../options/resolve-options.ts';
 import type { DependenceOptions } from '../inputs/row-values.ts';
@@ -28,6 +27,7 @@ import {
   ungroupedSplitters,
   type SplitterSteps,
 } from './split-lists.ts';
+import { warn } from '../calls/warnings.ts';
 
 /** Options of `KFold` and its stratified and grouped variants. */
 export type KFoldOptions = {
@@ -153,7 +153,7 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
         );
       // These groups came with the rows, as from an outer cross-validation.
       if (groups && !isGrouped)
-        warnOnce(`${name} ignores groups: use GroupKFold to keep them intact`, 'UNUSED_OPTION');
+        warn(`${name} ignores groups: use GroupKFold to keep them intact`, 'UNUSED_OPTION');
       const input = { X, y, groups: isGrouped ? groups : undefined, folds: this.nSplits, order };
       return yield* createSplits(input, this.params);
     }

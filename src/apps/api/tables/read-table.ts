@@ -18,11 +18,14 @@ import { camelCase, kebabCase } from '../../../models/core/options/options.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import { createLibraryWording } from '../options/option-names.ts';
 import type { DataTable } from './data-table.ts';
+import type { AbortOptions } from '../options/abort-options.ts';
 import { toPath } from '../options/paths.ts';
-import { requireOptionsObject, warnOnce } from '../options/resolve-options.ts';
+import { requireOptionsObject } from '../options/resolve-options.ts';
+import { warn } from '../calls/warnings.ts';
+import { runCall } from '../calls/life-cycle.ts';
 
 /** Options of `readTable`. By default, the format and its dialect are detected from the contents. */
-export type ReadTableOptions = {
+export type ReadTableOptions = AbortOptions & {
   /** The only columns to read. */
   readonly columns?: readonly string[];
   /** Columns whose values stay strings, spelled as in the file. */
@@ -49,13 +52,13 @@ export type ReadTableOptions = {
   readonly memory?: number;
   /** Number of threads. Default: all cores. */
   readonly threads?: number;
-  /** Cancels the call, which then rejects with ERR_ABORTED. */
-  readonly signal?: AbortSignal | undefined;
 };
+
+type OptionName = Exclude<keyof ReadTableOptions, 'onWarning'>;
 
 const isCount = (value: unknown) => Number.isInteger(value) && Number(value) > 0;
 
-const rules: Readonly<Record<keyof ReadTableOptions, OptionType>> = {
+const rules: Readonly<Record<OptionName, OptionType>> = {
   columns: optionTypes.columns,
   stringColumns: optionTypes.columns,
   format: ['"csv" or "libsvm" (other formats are always detected)', oneOf('csv', 'libsvm')[1]],
@@ -99,7 +102,7 @@ function checkReadOptions(options: unknown): void {
         `readTable has no option ${name}${hint}\nit has ${known.join(', ')}`,
       );
     }
-    requireType(`readTable: ${name}`, value, rules[name as keyof ReadTableOptions]);
+    requireType(`readTable: ${name}`, value, rules[name as OptionName]);
   }
 }
 
@@ -121,37 +124,39 @@ const wording = createLibraryWording(
  * @example const { train, test } = trainTestSplit(await readTable('customers.parquet'));
  * @throws ERR_DATA for a file that is unreadable or no table, ERR_CONFIG for invalid options, ERR_LIMIT beyond `memory`
  */
-export async function readTable<R extends object = Row>(
+export function readTable<R extends object = Row>(
   source: string | URL | readonly (string | URL)[],
   options: ReadTableOptions = {},
 ): Promise<DataTable<NoInfer<R>>> {
-  checkReadOptions(options);
-  const patterns = [source].flat().map(toPattern);
-  const { expandWildcard, readTableFiles } = await import('../../../data/read/read-files.ts');
-  const { createDataTable } = await import('./table-view.ts');
-  const paths = (await Promise.all(patterns.map(expandWildcard))).flat();
-  const notes: Message[] = [];
-  const onNote = ({ text, doubt }: LoadNote) => void (doubt && notes.push(text));
-  const contents = await runOnSharedHost('fit', options, ({ host, signal }) =>
-    withRemote(paths, { signal }, (rename, hooks: Pick<JobHooks, 'signal' | 'remote'>) => {
-      const names = paths.map((path) => rename(path));
-      const reading = { ...options, ...hooks, sheet: options.sheet?.toString(), onNote };
-      return withLoaders(
-        host,
-        (pool) => readTableFiles(names, reading, { arena: host.arena, pool }),
-        names,
-      );
-    }),
-  ).catch((error: unknown) => {
-    throw applyWording(error, wording);
+  return runCall(options, async (options) => {
+    checkReadOptions(options);
+    const patterns = [source].flat().map(toPattern);
+    const { expandWildcard, readTableFiles } = await import('../../../data/read/read-files.ts');
+    const { createDataTable } = await import('./table-view.ts');
+    const paths = (await Promise.all(patterns.map(expandWildcard))).flat();
+    const notes: Message[] = [];
+    const onNote = ({ text, doubt }: LoadNote) => void (doubt && notes.push(text));
+    const contents = await runOnSharedHost('predict', options, ({ host, signal }) =>
+      withRemote(paths, { signal }, (rename, hooks: Pick<JobHooks, 'signal' | 'remote'>) => {
+        const names = paths.map((path) => rename(path));
+        const reading = { ...options, ...hooks, sheet: options.sheet?.toString(), onNote };
+        return withLoaders(
+          host,
+          (pool) => readTableFiles(names, reading, { arena: host.arena, pool }),
+          names,
+        );
+      }),
+    ).catch((error: unknown) => {
+      throw applyWording(error, wording);
+    });
+    const warnings = [...notes, ...contents.warnings];
+    for (const text of warnings) warn(formatMessage(omitCells(text), wording), 'DATA');
+    const table = createDataTable({
+      ...contents,
+      warnings: warnings.map((text) => formatMessage(text, wording)),
+    });
+    return (options.columns ? table.select(options.columns) : table) as unknown as DataTable<R>;
   });
-  const warnings = [...notes, ...contents.warnings];
-  for (const text of warnings) warnOnce(formatMessage(omitCells(text), wording), 'DATA');
-  const table = createDataTable({
-    ...contents,
-    warnings: warnings.map((text) => formatMessage(text, wording)),
-  });
-  return (options.columns ? table.select(options.columns) : table) as unknown as DataTable<R>;
 }
 
 /**

@@ -1,6 +1,5 @@
 // Jobs over files: the commands of the command line, as functions.
 import { expandJobWildcards } from '../../../jobs/read/job-wildcards.ts';
-import { withCallerStack } from '../caller-stack.ts';
 import { hostname } from 'node:os';
 import {
   formatEvent,
@@ -30,6 +29,7 @@ import type { TrainResult } from '../results.ts';
 import { readAbortOptions, addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { toPath } from '../options/paths.ts';
 import { withExitStack, type ExitStack } from '../../../base/exit-stack.ts';
+import { runCall, runMethod } from '../calls/life-cycle.ts';
 
 type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
 
@@ -37,7 +37,7 @@ type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
 const wording = createLibraryWording(jobOptions.filter(({ name }) => name !== 'checkpoint'));
 
 /** Warnings also reach callers that listen to no events. */
-function emitProcessWarning(event: JobEvent): void {
+function forwardWarning(event: JobEvent): void {
   if (event.kind === 'warning') emitWarning(event.text, event.code);
 }
 
@@ -109,13 +109,21 @@ async function launchTraining(request: TrainCallOptions, run: Run): Promise<Trai
  * @example const done = await train({ model: 'boosting', data: 'churn.csv', label: 'churned', out: 'model' });
  * @throws SystemError; match its `code`.
  */
-export async function train(options: TrainCallOptions): Promise<TrainResult> {
-  const request = resolveTrainOptions(options);
+export function train(options: TrainCallOptions): Promise<TrainResult> {
+  return runCall(options, (captured) => trainFiles(resolveTrainOptions(captured), options));
+}
+
+/** `options`: the caller's own object, whose method `onEvent` may be. */
+function trainFiles(request: TrainCallOptions, options: TrainCallOptions): Promise<TrainResult> {
+  const callbacks = {
+    onEvent:
+      typeof request.onEvent === 'function' ? request.onEvent.bind(options) : request.onEvent,
+  };
   const runTraining = async (exits: ExitStack, awaitTurn?: () => Promise<unknown>) => {
     const { signal, call } = guardCallbacks(exits, request.signal, wording);
     const onEvent = (event: JobEvent) => {
-      emitProcessWarning(event);
-      call(() => callOption(options, 'onEvent', formatEvent(event, wording)));
+      call(() => forwardWarning(event));
+      call(() => callOption(callbacks, 'onEvent', formatEvent(event, wording)));
     };
     const run = {
       job: await expandJobWildcards(await createLibraryJob(request)),
@@ -131,13 +139,11 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
     return result;
   };
   const { out, signal } = request;
-  return withCallerStack(() =>
-    typeof out === 'string'
-      ? withSaveQueue(out, { signal, isTraining: true }, (awaitTurn) =>
-          withExitStack((exits) => runTraining(exits, awaitTurn)),
-        )
-      : withExitStack(runTraining),
-  );
+  return typeof out === 'string'
+    ? withSaveQueue(out, { signal, isTraining: true }, (awaitTurn) =>
+        withExitStack((exits) => runTraining(exits, awaitTurn)),
+      )
+    : withExitStack(runTraining);
 }
 
 /**
@@ -154,11 +160,11 @@ export function convert(
   to: string | URL,
   options?: AbortOptions,
 ): Promise<void>;
-export async function convert(
-  from: string | URL,
-  to: string | URL,
-  ...extra: unknown[]
-): Promise<void> {
+export function convert(...args: [from: unknown, to: unknown, ...extra: unknown[]]): Promise<void> {
+  return runMethod(args, (captured) => convertModel(...captured));
+}
+
+async function convertModel(from: unknown, to: unknown, ...extra: unknown[]): Promise<void> {
   const options = addSignal<AbortOptions & { threads: number }>(
     { threads: 1 },
     readAbortOptions('convert', extra).signal,
@@ -170,7 +176,7 @@ export async function convert(
     await guardJob(job);
     const { convertJob } = await import('../../../jobs/apply/convert.ts');
     await runOnSharedHost('predict', options, ({ host, signal }) => {
-      const hooks = { signal, onEvent: emitProcessWarning, makeHost: () => host };
+      const hooks = { signal, onEvent: forwardWarning, makeHost: () => host };
       return convertJob(job, hooks, true);
     });
   });

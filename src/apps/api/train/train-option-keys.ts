@@ -42,7 +42,7 @@ const aliases = Object.fromEntries(
 ) as Record<Synonym, keyof typeof topLevel>;
 
 const trainKeys: OptionKeys<TrainCallOptions, Synonym> = {
-  model: true,
+  model: ['the name of a model, or the path of a module', isString],
   data: true,
   options: true,
   sampleWeight: true,
@@ -122,7 +122,7 @@ function convertUrls(request: TrainCallOptions): TrainCallOptions {
   return copyOptions(request, { ...request, ...Object.fromEntries(paths) });
 }
 
-/** Gives the options their standard names. `onEvent` must be called on the original. @throws ERR_CONFIG */
+/** Gives the options their standard names. @throws ERR_CONFIG */
 export function resolveTrainOptions(given: TrainCallOptions): TrainCallOptions {
   requireOptionsObject('train', given, trainKeys);
   requireType('options of train', given?.options ?? undefined, optionsObject);

@@ -7,6 +7,7 @@ import type { WrittenOptions } from '../../../models/core/options/written-option
 import type { SearchRange } from '../../../models/search/space.ts';
 import type { ThresholdOptions } from '../options/threshold.ts';
 import type { JobEvent } from '../results.ts';
+import type { WarningHandler } from '../calls/warning-types.ts';
 
 /** How files are read. Each setting is detected by default. */
 export type ReadOptions = Omit<ReadValues, 'target'>;
@@ -51,6 +52,8 @@ export type TrainFilesOptions<Value = ScalarOptions[string]> = ReadOptions &
     readonly nJobs?: number;
     /** Cancels the run, which then rejects with ERR_ABORTED. Default: none. */
     readonly signal?: AbortSignal | undefined;
+    /** Gets the warnings of the run. Default: they are process warnings. */
+    readonly onWarning?: WarningHandler | undefined;
     /** Called with progress reports, notes and warnings. */
     onEvent?(event: JobEvent): void;
   } & Omit<

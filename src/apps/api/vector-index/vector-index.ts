@@ -22,6 +22,7 @@ import { toPath } from '../options/paths.ts';
 import { checkExtraArguments, resolveOptions } from '../options/resolve-options.ts';
 import { areMany, captureQuery, captureVectors, readIds } from './inputs.ts';
 import { SharedIndex } from './shared-index.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
 
 /** Options of `VectorIndex`. */
 export type VectorIndexOptions = {
@@ -210,6 +211,8 @@ export class VectorIndex<Key extends Id = string> {
     return this.#index.save(path, readAbortOptions('save', extra)).catch(throwReworded);
   }
 }
+
+declareCalls(VectorIndex, { upsert: true, delete: true, search: true, save: true });
 
 /** Opens a saved index. Its vectors may still be on disk. */
 export async function openVectorIndex({ facts, tensors }: Fitted, signal: AbortSignal | undefined) {
