@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { addChecksum } from '../../src/base/checksum.ts';
 import { posixTest } from '../helpers/platform.ts';
 import { createBreakpoint } from '../helpers/breakpoint.ts';
 import { lastEvent, packageFolder, perpetuum, start, withFolder } from '../helpers/command.ts';
@@ -112,7 +113,10 @@ posixTest('checkpoint: an incompatible checkpoint falls back to the saved model'
     const asOfLater = () => {
       for (const name of listStates(folder)) {
         const bytes = readFileSync(join(state, name), 'latin1');
-        writeFileSync(join(state, name), bytes.replace('"format":1', '"format":9'), 'latin1');
+        const end = bytes.indexOf('\n');
+        const { checksum: _, ...header } = JSON.parse(bytes.slice(0, end));
+        const later = JSON.stringify(addChecksum({ ...header, format: 9 }));
+        writeFileSync(join(state, name), later + bytes.slice(end), 'latin1');
       }
     };
     await trainAndKill(folder, 1, 'SIGKILL', saved);

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { addChecksum } from '../../src/base/checksum.ts';
 import { loadResumeInfo } from '../../src/jobs/checkpoint/checkpoint.ts';
 import { readStates, writeState } from '../../src/jobs/checkpoint/files.ts';
 import type { TrainJob } from '../../src/jobs/job.ts';
@@ -45,7 +46,8 @@ test('an unsupported checkpoint format names the version that wrote it', () =>
     await writeState(folder, card, snapshot);
     const path = join(folder, readdirSync(folder)[0]!);
     const [head = '', ...rest] = readFileSync(path, 'latin1').split('\n');
-    const later = { ...(JSON.parse(head) as object), format: 7, version: '9.1.0' };
+    const { checksum: _, ...header } = JSON.parse(head);
+    const later = addChecksum({ ...header, format: 7, version: '9.1.0' });
     writeFileSync(path, [JSON.stringify(later), ...rest].join('\n'), 'latin1');
     let said = '';
     await readStates(folder, {
@@ -54,7 +56,7 @@ test('an unsupported checkpoint format names the version that wrote it', () =>
     }).catch((error: Error) => (said = error.message));
     assert.match(
       said,
-      /it has format 7, and this version reads 1 and 2; perpetuum 9\.1\.0 can resume it/,
+      /it has format 7, and this version reads 1 to 3; perpetuum 9\.1\.0 can resume it/,
     );
     assert.match(said, /--fresh starts over/);
   }));

@@ -3,12 +3,13 @@
 //   run-R-N.state   the N-th state of the job's R-th run; the last two states of each run are kept
 //   run-R-N.parts   folder with the parts of a large state: see state-files.ts
 //
-// Files are written atomically. A file is skipped if it does not match the checksum in its first line, or if it has a
-// later format.
+// The first line has a checksum of its own, and the hashes of the state and of its part files. Files are written
+// atomically. One that is damaged, or has a later format, is skipped.
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { cp, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { addChecksum, verifyChecksum } from '../../base/checksum.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { writeFileAtomic } from '../../base/files/atomic-file.ts';
@@ -22,8 +23,9 @@ import { decodeSnapshot, encodeSnapshotChunks } from './snapshot-codec.ts';
 import type { Identity } from './identity.ts';
 import type { StateFile } from './state-files.ts';
 
-/** A state with part files has format 2, so that versions which cannot read part files reject it. */
-const [formatVersion, partFilesVersion] = [1, 2];
+/** The first line has no checksum in format 1, nor in format 2, which added part files. */
+const formatVersion = 3;
+const unsealedFormats = [1, 2];
 
 /** The results of finished trials, as MessagePack in base64, each with the number of the run that follows it. */
 export type TrialResults = Readonly<
@@ -57,6 +59,7 @@ type FileHeader = StateHeader & {
   readonly format: number;
   readonly version: string;
   readonly sha256: string;
+  readonly checksum?: string;
 };
 
 const statePattern = /^run-(\d+)-(\d+)\.state$/;
@@ -71,8 +74,8 @@ const partsPattern = /^run-\d+-\d+\.parts$/;
 export const isPartFile = (path: string): boolean =>
   /^run-\d+-\d+\.parts\/weights-[0-9a-f]{16}\.safetensors$/.test(path);
 
-/** The checksum of a state, including the list of its part files. */
-function computeChecksum(chunks: readonly Uint8Array[], files: StateHeader['files']): string {
+/** The SHA-256 of a state, including the list of its part files. */
+function hashState(chunks: readonly Uint8Array[], files: StateHeader['files']): string {
   const hash = createHash('sha256');
   if (files !== undefined) hash.update(JSON.stringify(files));
   for (const chunk of chunks) hash.update(chunk);
@@ -138,16 +141,17 @@ async function readState(path: string): Promise<SavedState | UnusableState> {
   const end = bytes.indexOf(10);
   try {
     const header = JSON.parse(bytes.subarray(0, Math.max(0, end)).toString()) as FileHeader;
-    if (header.format !== formatVersion && header.format !== partFilesVersion) {
-      const supported = `${formatVersion} and ${partFilesVersion}`;
-      const mismatch = `it has format ${header.format}, and this version reads ${supported}`;
+    const corrupt = { path, reason: 'it is corrupt (checksum mismatch)' };
+    // First, since a damaged format would pass for that of another version.
+    const isSealed = 'checksum' in header || header.format === formatVersion;
+    if (isSealed && verifyChecksum(header) !== 'sealed') return corrupt;
+    if (![...unsealedFormats, formatVersion].includes(header.format)) {
+      const mismatch = `it has format ${header.format}, and this version reads 1 to ${formatVersion}`;
       const reason = `${mismatch}; perpetuum ${header.version} can resume it`;
       return { path, isForeign: true, reason };
     }
     const body = bytes.subarray(end + 1);
-    if (computeChecksum([body], header.files) !== header.sha256) {
-      return { path, reason: 'it is corrupt (checksum mismatch)' };
-    }
+    if (hashState([body], header.files) !== header.sha256) return corrupt;
     return { ...header, kept: decodeSnapshot(body), folder: toPartsFolder(path) };
   } catch {
     return { path, reason: 'it is corrupt' };
@@ -236,12 +240,12 @@ export async function writeState(
 ): Promise<void> {
   const what = msg`--checkpoint ${directory}`;
   const chunks = encodeSnapshotChunks(state);
-  const header: FileHeader = {
-    format: info.files === undefined ? formatVersion : partFilesVersion,
+  const header: FileHeader = addChecksum({
+    format: formatVersion,
     version: PERPETUUM_VERSION,
     ...info,
-    sha256: computeChecksum(chunks, info.files),
-  };
+    sha256: hashState(chunks, info.files),
+  });
   const { before, next } = await listRunStates(directory, info.run);
   await writeFileAtomic(join(directory, next), what, [`${JSON.stringify(header)}\n`, ...chunks]);
   await remove(directory, before.slice(retainedStates - 1));

@@ -3,6 +3,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
+import { addChecksum, verifyChecksum } from '../../base/checksum.ts';
 import { isAddress, isS3 } from '../../base/files/address.ts';
 import { writeFileAtomic } from '../../base/files/atomic-file.ts';
 import { msg } from '../../base/message.ts';
@@ -16,12 +17,13 @@ import { launchRecordName } from './files.ts';
 /** `data`: the matches of the job's wildcards. */
 type LaunchRecord = Partial<Pick<TrainJob, 'data'>> & Readonly<Record<'id' | 'listing', string>>;
 
-/** @throws ERR_DATA if a store gives no answer */
+/** Undefined also for a damaged record: the files are then listed anew, and compared with the states. @throws ERR_DATA if a store gives no answer */
 export async function readLaunchRecord(directory: string): Promise<LaunchRecord | undefined> {
   const text = isS3(directory)
     ? await fetchText(directory, launchRecordName).catch(ignoreRefusal)
     : await readFile(join(directory, launchRecordName), 'utf8').catch(() => undefined);
-  return attempt(() => JSON.parse(text!) as LaunchRecord);
+  const record = attempt(() => JSON.parse(text!) as LaunchRecord);
+  return verifyChecksum(record, ['id', 'listing', 'data']) === 'damaged' ? undefined : record;
 }
 
 /** On rank 0, once the data is read. @throws ERR_CONFIG, ERR_LIMIT */
@@ -36,7 +38,7 @@ export async function writeLaunchRecord(job: TrainJob, directory: string, hooks:
     listing,
     ...(!job.data.some(isAddress) && { data: job.data }),
   };
-  const text = JSON.stringify(record);
+  const text = JSON.stringify(addChecksum(record));
   if (!isS3(directory))
     return writeFileAtomic(join(directory, launchRecordName), msg`--checkpoint ${directory}`, [
       text,

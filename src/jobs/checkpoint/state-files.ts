@@ -3,7 +3,7 @@
 //
 //   run-0-7.parts/weights-1f….safetensors     by rank 0
 //   run-0-7.parts/weights-7c….safetensors     by rank 1
-//   run-0-7.state                             format 2: files: [{ file, bytes, sha256, names }, …]
+//   run-0-7.state                             files: [{ file, bytes, sha256, names }, …]
 //
 // The format is the same as for a large model (src/models/store/parts.ts): each part is a tensor of bytes.
 import { open, stat } from 'node:fs/promises';

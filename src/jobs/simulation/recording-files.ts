@@ -4,6 +4,8 @@ import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { access, readdir, readFile, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { attempt } from '../../base/attempt.ts';
+import { addChecksum, verifyChecksum } from '../../base/checksum.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { requireLocalPath } from '../../base/files/address.ts';
@@ -15,7 +17,7 @@ import type { RunRecording } from '../../engine/runtime/record/run-recording.ts'
 declare const PERPETUUM_VERSION: string;
 
 /** Format version of record.json. */
-const formatVersion = 1;
+const formatVersion = 2;
 
 /** Byte range of a replay log in record.bin. */
 type ByteRange = readonly [from: number, to: number];
@@ -115,18 +117,25 @@ export async function saveRecording<Job>(
     sha256: sha256(bytes),
   };
   const folder = join(resolve(directory), `host-${header.rank}`);
-  const files = { 'record.bin': bytes, 'record.json': `${JSON.stringify(saved, null, 2)}\n` };
+  const files = {
+    'record.bin': bytes,
+    'record.json': `${JSON.stringify(addChecksum(saved), null, 2)}\n`,
+  };
   await replaceFiles(folder, files, { what: msg`--record ${directory}` });
 }
 
 async function loadHost<Job>(folder: string): Promise<HostRecording<Job>> {
   const path = join(folder, 'record.json');
   const parsed = await readFile(path, 'utf8').then(
-    (text) => JSON.parse(text) as Partial<SavedRecording<Job>>,
+    (text) => attempt(() => JSON.parse(text) as Partial<SavedRecording<Job>> | null),
     (cause: unknown) => {
       throw recordingError(path, 'cannot be read: it is missing, or not a recording', cause);
     },
   );
+  // Recordings of earlier versions have format 1 and no checksum.
+  const isSealed = parsed?.format !== 1 || 'checksum' in parsed;
+  if (!parsed || (isSealed && verifyChecksum(parsed) !== 'sealed'))
+    throw recordingError(path, 'is corrupt: checksum mismatch');
   // The logs follow the engine's messages and clocks, which change between versions.
   const { version = PERPETUUM_VERSION } = parsed;
   if (version !== PERPETUUM_VERSION) {
@@ -138,7 +147,9 @@ async function loadHost<Job>(folder: string): Promise<HostRecording<Job>> {
     throw recordingError(path, `must have format ${formatVersion}, got ${String(parsed.format)}`);
   }
   const saved = parsed as SavedRecording<Job>;
-  const bytes = await readFile(join(folder, 'record.bin'));
+  const bytes = await readFile(join(folder, 'record.bin')).catch((cause: unknown) => {
+    throw recordingError(join(folder, 'record.bin'), 'cannot be read', cause);
+  });
   if (sha256(bytes) !== saved.sha256) {
     throw recordingError(join(folder, 'record.bin'), 'is corrupt: checksum mismatch');
   }

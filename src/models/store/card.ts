@@ -1,12 +1,12 @@
 // model.json, the card of a saved model: its metadata (`facts`) and how it was trained. A checksum covers the whole card, and
 // `modelHash` covers the weights. Cards saved by older versions have no checksum.
-import { createHash } from 'node:crypto';
 import { upgradeGivenParams } from '../../base/stored-names/estimators.ts';
 import { fromStoredOptions, toStoredOptions } from '../../base/stored-names/options.ts';
 import { cardTrainingShape, translateResult } from '../../base/stored-names/results.ts';
 import { redactStrings } from '../../base/files/address.ts';
 import { forgetStoredCode } from '../../base/program-path.ts';
 import { attempt } from '../../base/attempt.ts';
+import { computeChecksum, verifyChecksum } from '../../base/checksum.ts';
 import { limits } from '../../base/limits.ts';
 import { SystemError } from '../../base/errors.ts';
 import { getThresholds } from '../../data/cells/thresholds.ts';
@@ -14,6 +14,7 @@ import { listOffsets } from '../../data/offsets/saved.ts';
 import { downgradeFacts, upgradeFacts } from '../../base/stored-names/facts.ts';
 import { type AnyFacts, findListedOffset } from '../core/model/facts.ts';
 import type { EnsembleFacts } from '../ensemble/stored.ts';
+import { cardKeys } from './card-keys.ts';
 import { isVectorIndex } from './library-models.ts';
 
 /** Facts of the preprocessing that a reader of format 3 would ignore, and then predict wrongly. */
@@ -127,10 +128,6 @@ export type ModelCard = {
   readonly parts?: readonly WeightsPart[];
 };
 
-/** Hashes the content, not its formatting: line endings and whitespace may change when a card is copied. */
-const computeChecksum = (compact: string): string =>
-  createHash('sha256').update(compact).digest('hex');
-
 /** The card with its checksum. Each field is converted to text once, and again with indentation only if it is short. */
 function formatCard(card: object): string {
   const fields = Object.entries(card).flatMap(([key, value]: [string, unknown]) =>
@@ -224,13 +221,13 @@ export function isForeignCard(text: string): boolean {
 }
 
 /**
- * `sealed`: the card has a correct checksum, so its content is unchanged.
+ * `sealed`: the card has a correct checksum, so its content is unchanged. A pipeline names its parts by their `checksum`.
  * @throws ERR_CHECKPOINT if the text is not a complete card of a known format
  */
 export function parseCard(
   path: string,
   text: string,
-): { readonly card: ModelCard; readonly sealed: boolean } {
+): { readonly card: ModelCard; readonly sealed: boolean; readonly checksum?: string | undefined } {
   const remedy = 'train and save the model again';
   const refuse = (rule: string, next = remedy): never => {
     throw new SystemError('ERR_CHECKPOINT', `${path} ${rule}: ${next}`);
@@ -238,7 +235,7 @@ export function parseCard(
   const json = tryParseJson(text);
   if (json === undefined) refuse('is not JSON');
   const { checksum, ...card } = (isObject(json) ? json : {}) as Partial<ModelCard> & {
-    readonly checksum?: unknown;
+    readonly checksum?: string;
   };
   const { format, model, facts, modelHash } = card;
   if (![1, 2, 3, 4, 5, 6, 7, 8, 9].includes(format!)) {
@@ -248,7 +245,7 @@ export function parseCard(
   if (typeof model !== 'string' || !isObject(facts) || !/^[0-9a-f]{64}$/.test(modelHash ?? '')) {
     refuse('lacks "model", "facts" or "modelHash"');
   }
-  if (checksum !== undefined && checksum !== computeChecksum(JSON.stringify(card))) {
+  if (verifyChecksum(json, cardKeys) === 'damaged') {
     refuse('was changed after it was saved: its checksum differs', `restore it, or ${remedy}`);
   }
   const named = ('program' in facts! ? card : forgetStoredCode(card)) as ModelCard;
@@ -257,5 +254,6 @@ export function parseCard(
       translateTraining({ ...named, facts: upgradeFacts(named) }, 'standard'),
     ),
     sealed: checksum !== undefined,
+    checksum,
   };
 }

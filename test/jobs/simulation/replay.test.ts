@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { addChecksum } from '../../../src/base/checksum.ts';
 import type { TrainJob } from '../../../src/jobs/job.ts';
 import { replayJob } from '../../../src/jobs/simulation/replay.ts';
 import { trainJob } from '../../../src/jobs/train/train.ts';
@@ -32,12 +33,12 @@ type Card = { sha256: string; modelHash: string; runs: { tickets: [number, numbe
 /** Changes a record; its check sum is made to fit. */
 function tamper(directory: string, change: (card: Card, bytes: Buffer) => void): void {
   const folder = join(directory, 'host-0');
-  const card = JSON.parse(readFileSync(join(folder, 'record.json'), 'utf8')) as Card;
+  const { checksum: _, ...card } = JSON.parse(readFileSync(join(folder, 'record.json'), 'utf8'));
   const bytes = readFileSync(join(folder, 'record.bin'));
   change(card, bytes);
   const sha256 = createHash('sha256').update(bytes).digest('hex');
   writeFileSync(join(folder, 'record.bin'), bytes);
-  writeFileSync(join(folder, 'record.json'), JSON.stringify({ ...card, sha256 }));
+  writeFileSync(join(folder, 'record.json'), JSON.stringify(addChecksum({ ...card, sha256 })));
 }
 
 test('replay: reproduces the model hash of each recorded two-thread run', async () => {
