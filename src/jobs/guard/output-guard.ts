@@ -1,6 +1,7 @@
 // The guard of all outputs. Before a command does any work, it finds the files that the outputs would replace, and
-// refuses if one of them is an input, a model, or a file of the user's that was not named as the output. Local files are
-// compared by inode, so links and redirections hide nothing. Which other files a folder of results may hold is decided by its writer.
+// refuses if one of them is an input, a model, a file of another kind, or one of the user's that was not named as the
+// output. Local files are compared by inode, so links and redirections hide nothing. Which other files a folder of results
+// may hold is decided by its writer.
 import { fstatSync, type BigIntStats } from 'node:fs';
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, posix, resolve, sep } from 'node:path';
@@ -172,6 +173,18 @@ async function checkNames(output: WithPath<Output>, uses: FileUses): Promise<voi
   if (await hasFile(dirname(output.path), basename(output.path))) refuseModel(output);
 }
 
+/** The name of a page or an export is easily typed where the user means an input. @throws ERR_CONFIG */
+function protectOtherKinds({ path, output }: Replaced): void {
+  if (output.folder !== undefined) return;
+  const model = identifyModelFile(path);
+  if (model === 'model' || (model === 'export' && output.kind !== 'export')) refuseModel(output);
+  const remedy = 'choose another name, or remove that file first';
+  if (output.kind === 'export' && model === undefined)
+    refuse(output, 'would overwrite a file that is not an exported model', remedy);
+  if (output.kind === 'page' && !/\.html?$/i.test(path) && !isOwnResult(path))
+    refuse(output, 'would overwrite a file that is not a page', 'name an .html file to write');
+}
+
 /** The user names the folder of a profile, but not its files. @throws ERR_CONFIG */
 async function protectForeignFiles(output: WithPath<Output>): Promise<void> {
   if (output.isDefault !== true && output.folder !== 'profile') return;
@@ -187,7 +200,7 @@ async function protectForeignFiles(output: WithPath<Output>): Promise<void> {
   }
 }
 
-/** @throws ERR_CONFIG if an output would replace an input, a model, another output, or a file that it does not name */
+/** @throws ERR_CONFIG if an output would replace an input, a model, another output, a file of another kind, or one that it does not name */
 export async function guardOutputs(uses: FileUses): Promise<void> {
   const isLocal = ({ path }: WithPath<FileUse>) => !isAddress(path);
   const outputs = uses.outputs.filter(hasPath);
@@ -195,10 +208,7 @@ export async function guardOutputs(uses: FileUses): Promise<void> {
   const replaced = (await Promise.all(outputs.filter(isLocal).map(listReplaced))).flat();
   const inputs = uses.inputs.filter(hasPath).filter(isLocal);
   if (replaced.length > 0) await protectInputs(inputs, replaced);
-  for (const { path, output } of replaced) {
-    const kind = output.folder === undefined ? identifyModelFile(path) : undefined;
-    if (kind === 'model' || (kind === 'export' && !output.isExport)) refuseModel(output);
-  }
+  replaced.forEach(protectOtherKinds);
   for (const output of outputs.filter(isLocal)) await protectForeignFiles(output);
 }
 

@@ -36,8 +36,8 @@ export type FileUse = {
 export type Output = FileUse & {
   /** Names it in messages. */
   readonly option: Message;
-  /** A model for another program, which may replace an earlier export. */
-  readonly isExport?: boolean;
+  /** A page, or a model for another program. It replaces only a file of its own kind. */
+  readonly kind?: 'page' | 'export';
   /** The user has not given its name, so it may replace only an earlier result. */
   readonly isDefault?: boolean | undefined;
 };
@@ -51,7 +51,7 @@ function listTrainingOutputs(job: TrainJob): readonly Output[] {
     { option: msg`--checkpoint`, path: job.checkpoint?.directory, folder: 'checkpoint' },
     { option: msg`--record`, path: job.record, folder: 'record' },
     { option: msg`--spill`, path: job.spill, folder: 'spill' },
-    { option: msg`--page`, path: hasPage ? page : undefined },
+    { option: msg`--page`, path: hasPage ? page : undefined, kind: 'page' },
   ];
 }
 
@@ -69,16 +69,16 @@ export function listJobOutputs(job: Job): readonly Output[] {
       ];
     case 'evaluate':
     case 'topics':
-      return [{ option: msg`--page`, path: job.page?.file }];
+      return [{ option: msg`--page`, path: job.page?.file, kind: 'page' }];
     case 'map':
       return [
         { option: msg`--out`, path: job.rows?.file },
-        { option: msg`--page`, path: job.page.file, isDefault: job.page.isDefault },
+        { option: msg`--page`, path: job.page.file, kind: 'page', isDefault: job.page.isDefault },
       ];
     case 'explain':
       return [
         { option: msg`--rows`, path: job.ask.rows },
-        { option: msg`--page`, path: job.ask.page?.file },
+        { option: msg`--page`, path: job.ask.page?.file, kind: 'page' },
       ];
     case 'convert': {
       const isImport = attempt(() => !statSync(job.from).isDirectory());
@@ -86,7 +86,7 @@ export function listJobOutputs(job: Job): readonly Output[] {
         {
           option: 'the output',
           path: job.to,
-          ...(isImport ? { folder: 'model' } : { isExport: true }),
+          ...(isImport ? { folder: 'model' } : { kind: 'export' }),
         },
       ];
     }

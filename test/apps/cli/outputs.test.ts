@@ -173,6 +173,34 @@ test(
 );
 
 test(
+  'a page or an export replaces only a file of its kind, never a table',
+  inFolder(async () => {
+    await run('train boosting a.csv --n-estimators 1 --out m');
+    const tables = ['new.csv', 'new.json', 'new', ...(hasSymlinks ? ['link.html'] : [])];
+    for (const table of tables.slice(0, 3)) write(table);
+    if (hasSymlinks) fs.symlinkSync('new.csv', 'link.html');
+    for (const table of tables) {
+      for (const line of [
+        'predict m --page',
+        'evaluate m a.csv --page',
+        'explain m a.csv --page',
+        'topics m --page',
+        'train lda a.csv --page',
+        'map a.csv --page',
+        'view log --out',
+        'report --out',
+        'convert m',
+      ])
+        await assertRefused(`${line} ${table}`, /would overwrite a file that is not/);
+      assert.is(read(table), rows);
+    }
+    write('old.html', 'a page');
+    for (const page of ['old.html', 'page', 'page']) await run(`evaluate m a.csv --page ${page}`);
+    assert.match(read('old.html'), /^<!doctype html>/);
+  }),
+);
+
+test(
   'earlier results are replaced, and a checkpoint folder keeps the model in it',
   inFolder(async () => {
     write('t/part-0.csv');

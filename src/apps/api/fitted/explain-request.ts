@@ -54,7 +54,7 @@ export async function guardExplainFiles({ rows, page }: ExplainOptions): Promise
     inputs: [],
     outputs: [
       { option: 'rows', path: rows },
-      { option: 'page', path: page?.file },
+      { option: 'page', path: page?.file, kind: 'page' },
     ],
   });
 }

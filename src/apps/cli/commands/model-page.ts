@@ -80,7 +80,7 @@ export async function writeModelPage(
   const modelDirectory = await expandOneArgument(request.modelDirectory);
   await guardOutputs({
     inputs: [{ path: modelDirectory, folder: 'model' }],
-    outputs: [{ option: '--page', path: file }],
+    outputs: [{ option: '--page', path: file, kind: 'page' }],
   });
   const { card, weights } = await loadLatestFolder(modelDirectory, () =>
     Promise.resolve(readModel(modelDirectory)),

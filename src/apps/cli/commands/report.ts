@@ -99,7 +99,7 @@ export async function runReport(request: ReportRequest, environment: Environment
   await guardOutputs({
     inputs: [],
     outputs: [
-      { option: '--out', path: out, isDefault: request.out === undefined },
+      { option: '--out', path: out, kind: 'page', isDefault: request.out === undefined },
       { option: '--data', path: data },
     ],
   });

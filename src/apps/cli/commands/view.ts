@@ -44,7 +44,7 @@ export async function runView(
   const directories = await expandArguments(words);
   await guardOutputs({
     inputs: directories.map((path) => ({ path, folder: 'log' })),
-    outputs: [{ option: '--out', path: out }],
+    outputs: [{ option: '--out', path: out, kind: 'page' }],
   });
   const page = await renderPage(directories);
   if (out !== undefined) {
