@@ -3,6 +3,7 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { EarlyEnd } from '../../../src/base/signals.ts';
@@ -145,7 +146,9 @@ async function checkSecondWriter(route: OutputRoute): Promise<void> {
     if (results[0]!.kind === 'pipeline' && !to.endsWith('pipeline.json')) return;
     staged = { path: to, hash: hashFile(from) };
     const isWaiting = new Promise<void>((done) => (onLocked = done));
-    await Promise.race([(second = run(route)), isWaiting]);
+    // A call of the library waits in a queue, which no hook sees, before it gets to the lock.
+    const isQueued = 'call' in route ? [sleep(200)] : [];
+    await Promise.race([(second = run(route)), isWaiting, ...isQueued]);
     during = describeAll(route);
   };
   await withFileHooks(folder, { onPublish, onLocked: () => onLocked() }, async () => {
