@@ -1,5 +1,6 @@
 // Finds the columns of a text file whose cells have two readings. `readTable` leaves them as strings, which a model
 // parses as it parsed its training data, in a table and in a single row alike.
+import { findSign } from '../cells/numbers.ts';
 import type { CellFormat } from '../../engine/dataset/schema.ts';
 import { toAscii } from '../cells/to-ascii.ts';
 import { parseWrittenDate } from '../cells/written-dates.ts';
@@ -105,4 +106,18 @@ export function checkVersions(column: ColumnStats, parts: readonly SimpleColumn[
     column,
     `"${short}" and "${short}0" may be different versions; for numbers, set decimal to '.'`,
   );
+}
+
+/** Amounts in two currencies, or beside percentages, would lose the sign that tells them apart. */
+export function checkSigns(column: ColumnStats, parts: readonly SimpleColumn[]): Verdict {
+  let first: string | undefined;
+  for (const part of column.eithers > 0 ? parts : []) {
+    for (let code = 0; part.type === 'strings' && code < countEntries(part); code++) {
+      const sign = findSign(readDictionaryEntry(part, code));
+      first ??= sign;
+      if (sign !== undefined && sign !== first)
+        return keepText(column, `it has numbers in ${first} and in ${sign}`);
+    }
+  }
+  return {};
 }

@@ -20,6 +20,7 @@ import { countPresent } from '../table/numbers.ts';
 import {
   checkDateOrder,
   checkDecimal,
+  checkSigns,
   checkVersions,
   type FileLocale,
   type Verdict,
@@ -55,7 +56,7 @@ function createParsedType(
   form: CellFormat,
   locale: TableLocale,
 ): ValueType {
-  // Without a zone, a time with an offset is parsed to its instant. An amount keeps its number in any currency.
+  // Without a zone, a time with an offset is parsed to its instant. `checkSigns` finds other currencies.
   const { zone: _zone, calendar: _calendar, sign: _sign, ...plain } = form;
   const parseCell = createCellParser({ ...dateColumn(plain), kind }, locale);
   const parse = (text: string) => {
@@ -113,7 +114,7 @@ export function exceedsSafeIntegers(column: ColumnStats): boolean {
   return Math.max(-least, largest) > Number.MAX_SAFE_INTEGER;
 }
 
-/** Makes a numeric column one of BigInts or strings, if float64 would not tell its texts apart. */
+/** Makes a numeric column one of BigInts or strings, if numbers would not tell its texts apart. */
 export function* refineNumberType(
   { type, stats }: { readonly type: ValueType; readonly stats: ColumnStats },
   parts: readonly SimpleColumn[],
@@ -121,6 +122,8 @@ export function* refineNumberType(
 ): Generator<undefined, ValueType> {
   const hasTexts = parts.some((part) => part.type === 'strings');
   if (type.name !== 'number' || !hasTexts) return type;
+  const signs = checkSigns(stats, parts);
+  if (signs.staysText) return applyVerdict(type, signs);
   if (!exceedsSafeIntegers(stats))
     return decimal ? type : applyVerdict(type, checkVersions(stats, parts));
   for (const part of parts) {
