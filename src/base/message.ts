@@ -8,12 +8,16 @@
 //
 // A message may also quote the user's data, with `markCell`. The terminal and a thrown error show the cell. Whatever is
 // kept, such as a model, a log or a line of `--json`, gets the message from `omitCells`.
+//
+// A warning about the data may carry its code, by `withCode`. That is a part too, so it stays when the message is embedded.
 import { pushAll } from './lists.ts';
 
 /** An option in a message, by its flag without the dashes: `max-iter`, `no-header`. */
 type OptionReference = { readonly option: string };
-type QuotedCell = { readonly cell: string };
-type Part = string | OptionReference | QuotedCell;
+type QuotedCell = { readonly cell: string; readonly omitted?: string };
+/** The kinds of warnings about the data that a program can tell from the rest. */
+export type DataWarningCode = 'SKIPPED_ROWS' | 'SUSPECTED_LEAK' | 'UNKNOWN_CATEGORY';
+type Part = string | OptionReference | QuotedCell | { readonly code: DataWarningCode };
 
 /** Text for people. It is plain data, and can be sent to other threads and hosts. */
 export type Message = string | { readonly parts: readonly Part[] };
@@ -44,10 +48,22 @@ function fromParts(parts: readonly Part[]): Message {
 /** Marks text from the user's data that no model needs: a cell of an unused column, or a line of a file. */
 export const markCell = (cell: string): Message => fromParts([{ cell }]);
 
+/** `, such as "cell"`, of which nothing remains where cells are omitted. */
+export const markExample = (quotedCell: string): Message =>
+  fromParts([{ cell: `, such as ${quotedCell}`, omitted: '' }]);
+
+export const withCode = (code: DataWarningCode, message: Message): Message =>
+  fromParts([{ code }, ...listParts(message)]);
+
+export const findCode = (message: Message): DataWarningCode | undefined =>
+  listParts(message).find((part) => typeof part === 'object' && 'code' in part)?.code;
+
 /** The message as it may be kept or shared. */
 export const omitCells = (message: Message): Message =>
   fromParts(
-    listParts(message).map((part) => (typeof part === 'object' && 'cell' in part ? '…' : part)),
+    listParts(message).map((part) =>
+      typeof part === 'object' && 'cell' in part ? (part.omitted ?? '…') : part,
+    ),
   );
 
 /** A template may quote an invalid option, which can be any object, or null. */
@@ -84,9 +100,20 @@ export function formatMessage(message: Message, wording = commandLineWording): s
     .map((part, i) => {
       if (typeof part === 'string') return i === 0 ? part : '';
       const following = parts[i + 1] as string;
-      return 'cell' in part ? part.cell + following : wording(part.option, following);
+      if ('option' in part) return wording(part.option, following);
+      return 'cell' in part ? part.cell + following : following;
     })
     .join('');
+}
+
+/** Services log every message. No reader needs more characters than this. */
+const maxMessageLength = 4000;
+
+/** Cuts the middle out of a long text: the problem is at its start, and the remedy at its end. */
+export function boundLength(text: string): string {
+  if (text.length <= maxMessageLength) return text;
+  const end = maxMessageLength / 4;
+  return `${text.slice(0, maxMessageLength - end - 3)} … ${text.slice(-end)}`.toWellFormed();
 }
 
 /** The flags that a message names, without dashes. */

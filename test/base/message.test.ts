@@ -9,13 +9,18 @@ import {
   toFault,
 } from '../../src/base/errors.ts';
 import {
+  boundLength,
   dedupeMessages,
   editText,
+  findCode,
   formatMessage,
   joinMessages,
   listOptions,
+  markExample,
   msg,
+  omitCells,
   splitLines,
+  withCode,
 } from '../../src/base/message.ts';
 
 const upperCase = (option, following) => option.toUpperCase() + following;
@@ -58,6 +63,26 @@ test('a message that a program has assigned to an error is kept', () => {
   const error = new SystemError('ERR_CONFIG', msg`remove --cv`);
   error.message = 'mine';
   assert.is(toFault(error).message, 'mine');
+});
+
+test('a code stays with its message, and an example is omitted whole', () => {
+  const coded = withCode(
+    'UNKNOWN_CATEGORY',
+    msg`1 new value${markExample('"gold"')}: use --drop a`,
+  );
+  const kept = omitCells(editText(msg`a.csv: ${coded}`, (text) => text.replace('a.csv', 'b.csv')));
+  assert.is(formatMessage(coded), '1 new value, such as "gold": use --drop a');
+  assert.is(formatMessage(kept), 'b.csv: 1 new value: use --drop a');
+  assert.is(findCode(kept), 'UNKNOWN_CATEGORY');
+  assert.is(findCode(msg`use --drop a`), undefined);
+});
+
+test('a long message keeps its problem and its remedy', () => {
+  const text = boundLength(`problem: ${'😀'.repeat(100_000)}: remedy`);
+  assert.is(text.length, 4000);
+  assert.match(text, /^problem: .* … .*: remedy$/);
+  assert.ok(text.isWellFormed());
+  assert.is(boundLength('x'.repeat(4000)), 'x'.repeat(4000));
 });
 
 test.run();

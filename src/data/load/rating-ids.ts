@@ -7,7 +7,7 @@ import type { Ratings } from '../../engine/dataset/dataset.ts';
 import { allocateRatingReader } from '../../engine/dataset/rows/rating-reader.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { toFault } from '../../base/errors.ts';
-import type { Message } from '../../base/message.ts';
+import { withCode, type Message } from '../../base/message.ts';
 import { maxBy, sumBy } from '../../base/lists.ts';
 import { maxIdSpan } from '../probe/id-span.ts';
 import type { Probes } from '../probe/shapes.ts';
@@ -169,5 +169,7 @@ export async function unknownIdWarnings(session: Session, data: Ratings, options
   if (users === 0 && items === 0) return [];
   const what = values === 'ignored' ? 'pairs' : 'ratings';
   const unknown = `${what} have a user and ${items} an item not in the training set`;
-  return [`${users} ${unknown}; the model has learnt nothing about those`];
+  return [
+    withCode('UNKNOWN_CATEGORY', `${users} ${unknown}; the model has learnt nothing about those`),
+  ];
 }

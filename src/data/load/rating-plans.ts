@@ -1,7 +1,7 @@
 // Builds the parse rules for rating files, and reports the lines that parsing skipped.
 import { getMessage } from '../../base/errors.ts';
 import { assert } from '../../base/assert.ts';
-import { msg, type Message } from '../../base/message.ts';
+import { msg, withCode, type Message } from '../../base/message.ts';
 import { quoteExcerpt, positionedError, parseErrorCode } from '../parse/codes.ts';
 import type { Probe, RatingsShape } from '../probe/shapes.ts';
 import { violationError, type ParsedFiles } from './files.ts';
@@ -187,5 +187,5 @@ export async function reportSkippedLines(
   return [
     ...(incompleteRows > 0 ? [missingWarning] : []),
     ...(invalid > 0 ? [invalidWarning] : []),
-  ];
+  ].map((text) => withCode('SKIPPED_ROWS', text));
 }

@@ -1,6 +1,6 @@
 // Notes and warnings about how a table was read, shared by training and `inspect`.
 import { formatDay } from '../../base/format-day.ts';
-import { msg, type Message } from '../../base/message.ts';
+import { markExample, msg, withCode, type Message } from '../../base/message.ts';
 import type { ParsedFiles } from '../load/files.ts';
 import { reduceShards, type Session } from '../load/session.ts';
 import { addExactly, mergeSums, roundSum, type ExactSum } from '../../base/exact-sum.ts';
@@ -134,7 +134,7 @@ export function warnOfUnreadCells(
     // A repeated header line, which is dropped anyway.
     if (text === (feature.heading ?? feature.name)) return [];
     const describe = (one: string, several: string) =>
-      `${path}:${line}: ${formatColumnName(feature)}: ${count === 1 ? `1 cell ${one}` : `${count} cells ${several}`}, such as ${quoteExcerpt(text)}`;
+      msg`${path}:${line}: ${formatColumnName(feature)}: ${count === 1 ? `1 cell ${one}` : `${count} cells ${several}`}${markExample(quoteExcerpt(text))}`;
     if (feature.kind === 'number' || feature.kind === 'date') {
       const { kind } = feature;
       const missing = describe(
@@ -151,7 +151,7 @@ export function warnOfUnreadCells(
       like === undefined
         ? `too rare to be among its ${feature.categories.length} categories`
         : 'not seen in training';
-    return [describe(`has a value ${lacks}`, `have values ${lacks}`)];
+    return [withCode('UNKNOWN_CATEGORY', describe(`has a value ${lacks}`, `have values ${lacks}`))];
   });
 }
 
@@ -165,14 +165,14 @@ export function warnOfDroppedRows(
   { rowCounts }: ParsedFiles,
   path: string,
   lacking?: string,
-): string[] {
+): Message[] {
   const { missingLabel, missingValue } = rowCounts.skipped;
   return [
     ...(missingLabel && lacking !== undefined
       ? [`${path}: ${formatDroppedRows(missingLabel, lacking)}`]
       : []),
     ...(missingValue ? [`${path}: dropped ${missingValue} rows with missing values`] : []),
-  ];
+  ].map((text) => withCode('SKIPPED_ROWS', text));
 }
 
 const CURRENCIES = /[$€£¥]/g;

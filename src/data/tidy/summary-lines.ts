@@ -2,7 +2,7 @@
 // ordinary table costs no further pass.
 import { pushAll } from '../../base/lists.ts';
 import { limits } from '../../base/limits.ts';
-import { msg, type Message } from '../../base/message.ts';
+import { msg, withCode, type Message } from '../../base/message.ts';
 import { isText, splitCells, type CellRows } from '../probe/cells.ts';
 import { FIRST_LINES, readFirstAndLastLines, readLineRange, type FileHead } from '../probe/head.ts';
 import type { Dialect } from '../probe/table-lines.ts';
@@ -128,7 +128,11 @@ function describeFooter([first, ...others]: readonly Row[], everyLine: boolean):
   const what = isOne ? '1 line is' : `${others.length + 1} lines are`;
   const becomes = everyLine ? `${isOne ? 'counts as a row' : 'count as rows'}, too` : 'dropped';
   const text = msg`${what} below the table and ${becomes} (${quoteLine(first.line.text)})`;
-  return [everyLine ? msg`${text}; silence this with --no-tidy` : formatTidyNote(text)];
+  return [
+    everyLine
+      ? msg`${text}; silence this with --no-tidy`
+      : withCode('SKIPPED_ROWS', formatTidyNote(text)),
+  ];
 }
 
 function describeSubtotals([first, ...others]: readonly Row[]): Message[] {
@@ -137,7 +141,8 @@ function describeSubtotals([first, ...others]: readonly Row[]): Message[] {
     others.length === 0
       ? '1 row is a total and is'
       : `${others.length + 1} rows are totals and are`;
-  return [formatTidyNote(msg`${which} dropped, such as ${quoteLine(first.line.text)}`)];
+  const text = msg`${which} dropped, such as ${quoteLine(first.line.text)}`;
+  return [withCode('SKIPPED_ROWS', formatTidyNote(text))];
 }
 
 function countFilledLines(head: FileHead, from: number): number {

@@ -6,7 +6,7 @@
 import { maxBy } from '../../base/lists.ts';
 import { quoteForShell } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
-import { msg, type Message } from '../../base/message.ts';
+import { msg, withCode, type Message } from '../../base/message.ts';
 import { countCells, type Dataset, type Samples } from '../../engine/dataset/dataset.ts';
 import { quoteExcerpt } from '../../data/parse/codes.ts';
 import type { FeatureColumn } from '../../engine/dataset/schema.ts';
@@ -196,9 +196,8 @@ function formatWarning(
 ): readonly Message[] {
   if (names.length === 0) return [];
   const reason = `If they are ${condition}, they leak the label and the score is optimistic`;
-  return [
-    msg`columns that ${rule}. ${reason}: exclude them with --drop ${quoteForShell(names.join())}`,
-  ];
+  const remedy = msg`exclude them with --drop ${quoteForShell(names.join())}`;
+  return [withCode('SUSPECTED_LEAK', msg`columns that ${rule}. ${reason}: ${remedy}`)];
 }
 
 /** Warnings about columns that leak the label. Only for a training set in this host's memory. */

@@ -1,4 +1,5 @@
 // Sends a warning to the innermost `onWarning` of the current call, or else to the process.
+import { boundLength } from '../../../base/message.ts';
 import { isError, isPromise } from '../../../base/built-ins.ts';
 import { limits } from '../../../base/limits.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
@@ -36,7 +37,8 @@ function notify({ onWarning, owner, outer }: Listener, warning: Warning): void {
  * A handler gets a message once in a call, and the process once in all.
  * @throws the error of the handler
  */
-export function warn(message: string, code: WarningCode): void {
+export function warn(text: string, code: WarningCode): void {
+  const message = boundLength(text);
   const listener = findListener();
   if (listener === undefined) {
     if (remember(warnedInProcess, message))

@@ -7,7 +7,7 @@ import {
   requireType,
   type OptionType,
 } from '../../../base/option-types.ts';
-import { formatMessage, omitCells, type Message } from '../../../base/message.ts';
+import { findCode, formatMessage, omitCells, type Message } from '../../../base/message.ts';
 import { didYouMean } from '../../../base/suggest.ts';
 import type { LoadNote } from '../../../data/tasks.ts';
 import { withLoaders } from '../../../jobs/read/input.ts';
@@ -150,7 +150,8 @@ export function readTable<R extends object = Row>(
       throw applyWording(error, wording);
     });
     const warnings = [...notes, ...contents.warnings];
-    for (const text of warnings) warn(formatMessage(omitCells(text), wording), 'DATA');
+    for (const text of warnings)
+      warn(formatMessage(omitCells(text), wording), findCode(text) ?? 'DATA');
     const table = createDataTable({
       ...contents,
       warnings: warnings.map((text) => formatMessage(text, wording)),
