@@ -8,14 +8,12 @@ import { limits } from '../../../base/limits.ts';
 import { allocateNewArray, type AllocateArray } from '../../columns/buffers.ts';
 import { instantiateDecoders, padArray, WORK_AREA_BYTES } from '../compression/decoder-module.ts';
 import { decodeZstdBlocks } from '../compression/zstd.ts';
+import { toBytes } from './parquet-values.ts';
 
 const COPIES_AT = WORK_AREA_BYTES + limits.decodingBufferBytes;
 const DAMAGED_PAGE = 'a page cannot be decoded';
 
-const countBits = (value: number) => 32 - Math.clz32(value);
-
-const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
-  new Uint8Array(buffer, byteOffset, byteLength);
+export const countBits = (value: number) => 32 - Math.clz32(value);
 
 /** The decoder of this thread while no reader has it. It is collected once loading has ended. */
 let idle: WeakRef<PageDecoder> | undefined;
@@ -117,7 +115,7 @@ export class PageDecoder {
     const { buffer, byteOffset: at } = view(COPIES_AT + padArray(bytes.length), 4 * count);
     const decode = () =>
       this.#decoders.decodeHybrid(COPIES_AT, bytes.length, at, count, countBits(levelMax));
-    if (attempt(decode) === undefined) throw new RangeError(DAMAGED_PAGE);
+    if ((attempt(decode) ?? Infinity) > levelMax) throw new RangeError(DAMAGED_PAGE);
     return new Int32Array(buffer, at, this.#decoders.findZeros(at, count)).slice();
   }
 

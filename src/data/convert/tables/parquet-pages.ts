@@ -1,16 +1,17 @@
 // Reads the pages of a Parquet leaf within one row group, and verifies their checksums. Levels and values are decoded
 // only when they are asked for.
 import { brotliDecompressSync, crc32, gunzipSync } from 'node:zlib';
-import type { ColumnMetaData, Compressors } from 'hyparquet';
+import type { ColumnMetaData, Compressors, Encoding } from 'hyparquet';
 import { isFloat64Array } from '../../../base/built-ins.ts';
 import type { ByteReader } from '../../../base/files/bytes.ts';
 import { attempt } from '../../../base/attempt.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { countRows, takeRows, type SimpleColumn } from '../../columns/transform.ts';
 import { once } from '../../../base/once.ts';
-import type { PageDecoder } from './parquet-decoder.ts';
-import { convertToPlain, unsupportedParquetError } from './parquet-encodings.ts';
+import { countBits, type PageDecoder } from './parquet-decoder.ts';
+import { convertToPlain } from './parquet-encodings.ts';
 import { createLeafDecoder } from './parquet-leaves.ts';
+import { assertPlainCount, assertRunCount, UNMATCHED_VALUES } from './parquet-lengths.ts';
 import {
   decompressLz4,
   decompressLz4Raw,
@@ -19,7 +20,8 @@ import {
 } from './parquet-packages.ts';
 import { nameNode, type SchemaNode } from './parquet-schema.ts';
 import { getLeafType } from './parquet-types.ts';
-import { CUT_PAGE, startsWithRleRun, toDataView } from './parquet-values.ts';
+import { unsupportedParquetError } from './parquet-unsupported.ts';
+import { CUT_PAGE, startsWithRleRun, toDataView, toReader } from './parquet-values.ts';
 
 export const UNMATCHED_PAGES = 'the pages do not match their row group';
 
@@ -64,8 +66,6 @@ export type Page = Range & {
 
 /** Most headers have a few dozen bytes, but their statistics may hold long texts. */
 const HEADER_BYTES = [1024, 16 * 2 ** 20];
-
-const toReader = (bytes: Uint8Array) => ({ view: toDataView(bytes), offset: 0 });
 
 /** The bytes of a column chunk in its file. */
 export function locateChunk(metadata: ColumnMetaData): Range {
@@ -152,9 +152,12 @@ type ChunkState = ColumnChunk & {
   dictionary?: () => SimpleColumn;
 };
 
+const hasCodes = (encoding: Encoding) => /_DICTIONARY$/.test(encoding);
+
 function lookUpCodes(chunk: ChunkState, bytes: Uint8Array, count: number): SimpleColumn {
   const [{ decoder, leaf }, dictionary, [width = 0]] = [chunk, chunk.dictionary?.(), bytes];
   if (dictionary === undefined) throw new RangeError('a dictionary is missing');
+  if (count > 0 && bytes.length === 0) throw new RangeError(CUT_PAGE);
   const codes = decoder.decodeHybrid(bytes.subarray(1), {
     width,
     count,
@@ -168,28 +171,64 @@ function lookUpCodes(chunk: ChunkState, bytes: Uint8Array, count: number): Simpl
   return areCodes ? { ...dictionary, codes } : gatherRows(decoder, dictionary, codes);
 }
 
+/** `splitPage` for a data page. @throws RangeError if it has levels for more than `count` entries */
+function splitDataPage(chunk: ChunkState, page: StoredPage, count: number) {
+  const parts = splitPage(chunk, page);
+  for (const kind of ['repetition', 'definition'] as const)
+    if (chunk.leaf[kind] > 0) assertRunCount(parts[`${kind}s`], countBits(chunk.leaf[kind]), count);
+  return parts;
+}
+
+/** `isWhole`: the page has no more than these `count` values. */
+function decodePageValues(
+  chunk: ChunkState,
+  bytes: Uint8Array,
+  { encoding, count, isWhole }: { encoding: Encoding; count: number; isWhole: boolean },
+): SimpleColumn {
+  const { element } = chunk.leaf;
+  if (hasCodes(encoding)) {
+    if (isWhole) assertRunCount(bytes.subarray(1), bytes[0] ?? 0, count);
+    return lookUpCodes(chunk, bytes, count);
+  }
+  const plain = convertToPlain(encoding, { bytes, count, element, decoder: chunk.decoder });
+  if (isWhole) assertPlainCount(plain, element, count);
+  return chunk.decodePlain(plain, count);
+}
+
+function readDictionary(chunk: ChunkState, page: StoredPage): SimpleColumn {
+  const { num_values: count, encoding } = page.header.dictionary_page_header!;
+  if (!encoding?.startsWith('PLAIN')) throw new RangeError('a dictionary has an invalid encoding');
+  const bytes = splitPage(chunk, page).values();
+  assertPlainCount(bytes, chunk.leaf.element, count);
+  return chunk.decodePlain(bytes, count, true);
+}
+
 /** A data page that begins at row `first`. Its entries are decoded at least up to row `last`. */
 function openDataPage(chunk: ChunkState, page: StoredPage, { first, last }: Range): Page {
   const { decoder, leaf } = chunk;
-  const { element, definition, repetition } = leaf;
+  const { definition, repetition } = leaf;
   const { encoding, num_values: count } =
     page.header.data_page_header ?? page.header.data_page_header_v2!;
-  const parts = once(() => splitPage(chunk, page));
+  const parts = once(() => splitDataPage(chunk, page, count));
   const starts =
     repetition > 0 ? decoder.findRowStarts(parts().repetitions, count, repetition) : undefined;
-  const isCoded = /_DICTIONARY$/.test(encoding);
+  if (first === 0 && starts !== undefined && starts[0] !== 0) throw new RangeError(UNMATCHED_PAGES);
   const end = starts === undefined ? last - first : starts[last - first];
   // Rare encodings are decoded as a whole.
-  const wanted = isCoded || encoding === 'PLAIN' ? Math.min(end ?? count, count) : count;
+  const wanted = hasCodes(encoding) || encoding === 'PLAIN' ? Math.min(end ?? count, count) : count;
   const decodeValues = () => {
     const { definitions, values } = parts();
     const mayHaveNulls = definition > 0 && !startsWithRleRun(definition, definitions, wanted);
     const { count: present, positions } = mayHaveNulls
       ? decoder.locateValues(definitions, wanted, definition)
       : { count: wanted };
-    const column = isCoded
-      ? lookUpCodes(chunk, values(), present)
-      : chunk.decodePlain(convertToPlain(values(), { element, encoding, count: present }), present);
+    const isWhole = wanted === count;
+    // Writers disagree on what a null is in nested columns.
+    const nulls =
+      leaf.path.length === 1 && !starts ? page.header.data_page_header_v2?.num_nulls : undefined;
+    if (isWhole && nulls !== undefined && nulls !== count - present)
+      throw new RangeError(UNMATCHED_VALUES);
+    const column = decodePageValues(chunk, values(), { encoding, count: present, isWhole });
     return positions === undefined ? column : gatherRows(decoder, column, positions);
   };
   const entries = {
@@ -212,14 +251,10 @@ export function* readPages(stored: ColumnChunk, end: number): Generator<Page, vo
     const { num_values: count = 0 } = data_page_header ?? data_page_header_v2 ?? {};
     if (at >= extent.last || !(count >= 0 && count <= left)) throw new RangeError(UNMATCHED_PAGES);
     [at, left] = [found.start + found.header.compressed_page_size, left - count];
-    if (dictionary_page_header !== undefined)
-      chunk.dictionary = once(() =>
-        chunk.decodePlain(
-          splitPage(chunk, found).values(),
-          dictionary_page_header.num_values,
-          true,
-        ),
-      );
+    if (dictionary_page_header !== undefined) {
+      if (chunk.dictionary !== undefined) throw new RangeError('a column has two dictionaries');
+      chunk.dictionary = once(() => readDictionary(chunk, found));
+    }
     if (count === 0) continue;
     const page = openDataPage(chunk, found, { first: row, last: end });
     if ((row = page.last) > rows) throw new RangeError(UNMATCHED_PAGES);

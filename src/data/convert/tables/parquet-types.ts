@@ -14,6 +14,7 @@ import { decodeSchemaMessage } from './arrow-messages.ts';
 import { nestingError } from './nested-columns.ts';
 import { findDurationUnits } from './pandas-metadata.ts';
 import { parquetSchema } from './parquet-packages.ts';
+import { unsupportedParquetError } from './parquet-unsupported.ts';
 
 type Leaf = SchemaElement & { readonly leafType?: LogicalType };
 
@@ -61,6 +62,28 @@ function describeElement(element: SchemaElement): LogicalType {
     typesByName[converted] ??
     typesByName[type] ?? { kind: 'binary' }
   );
+}
+
+/** The physical types that can hold a logical one, with the length of FIXED_LEN_BYTE_ARRAY. */
+const physicalTypes: Partial<Record<LogicalType['kind'], RegExp>> = {
+  string: /BYTE_ARRAY/,
+  json: /BYTE_ARRAY/,
+  uuid: /ARRAY 16$/,
+  interval: /ARRAY 12$/,
+  float: /FLOAT|DOUBLE|ARRAY 2$/,
+  integer: /INT32|INT64/,
+  decimal: /INT32|INT64|BYTE_ARRAY/,
+  date: /INT32/,
+  time: /INT32|INT64/,
+  timestamp: /INT64|INT96/,
+};
+
+/** @throws if the physical type of a leaf cannot hold its logical type, as far as we know */
+function assertAnnotation(element: SchemaElement): void {
+  const { type, type_length, name } = element;
+  const { kind } = describeElement(element);
+  if (type !== undefined && physicalTypes[kind]?.test(`${type} ${type_length}`) === false)
+    throw unsupportedParquetError(`the type ${kind} stored as ${type} in "${name}"`);
 }
 
 export const findMetadataValue = (
@@ -115,12 +138,15 @@ export function resolveTypes(metadata: FileMetaData, legacyTypes = false): FileM
     for (const child of node.children)
       visit(child, isInVariant || node.element.logical_type?.type === 'VARIANT');
   };
-  visit(parquetSchema(metadata), false);
+  const root = parquetSchema(metadata);
+  if (root.count !== metadata.schema.length) throw new RangeError('its schema is not a tree');
+  visit(root, false);
   const hints = listArrowTypes(metadata);
   const durations = findDurationUnits(findMetadataValue(metadata, 'pandas'));
   const resolved = new Map<SchemaElement, Leaf>();
   for (const [i, leaf] of leaves.entries()) {
     if (leaf === undefined) continue;
+    assertAnnotation(leaf.element);
     const unit = leaf.path.length === 1 ? durations.get(leaf.element.name) : undefined;
     const duration = unit && ({ kind: 'duration', unit } as const);
     const type = legacyTypes

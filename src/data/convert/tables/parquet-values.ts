@@ -28,6 +28,12 @@ function requireBytes(bytes: Uint8Array, size: number): void {
 export const toDataView = ({ buffer, byteOffset, length }: Uint8Array): DataView =>
   new DataView(buffer, byteOffset, length);
 
+export const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array =>
+  new Uint8Array(buffer, byteOffset, byteLength);
+
+/** What hyparquet's decoders read from. */
+export const toReader = (bytes: Uint8Array) => ({ view: toDataView(bytes), offset: 0 });
+
 /** True if levels begin with `count` repetitions of `level`, as those of a page without nulls do. */
 export function startsWithRleRun(level: number, bytes: Uint8Array, count: number): boolean {
   let [header, at] = [0, 0];

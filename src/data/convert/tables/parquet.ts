@@ -20,13 +20,13 @@ import {
   type LeafRows,
 } from './parquet-cursor.ts';
 import { PageDecoder } from './parquet-decoder.ts';
-import { findUnsupported } from './parquet-encodings.ts';
 import { describeNode, type Field } from './parquet-fields.ts';
 import { nameColumns, type ColumnNames } from './parquet-names.ts';
 import { parquetMetadata, parquetSchema } from './parquet-packages.ts';
 import { locateChunk, type ColumnChunk } from './parquet-pages.ts';
 import { assignLevels, listLeaves, nameNode, type SchemaNode } from './parquet-schema.ts';
 import { assertShallow, findMetadataValue, resolveTypes } from './parquet-types.ts';
+import { findUnsupported } from './parquet-unsupported.ts';
 import { chooseFlatteningRules } from './rows.ts';
 import { listFields } from './schema-fields.ts';
 
@@ -96,6 +96,9 @@ export function* readBatches(
     const stored = columns[leaf.column]!;
     const error = findUnsupported(stored, nameNode(leaf));
     if (error !== undefined) throw error;
+    const { type, path_in_schema: path } = stored.meta_data!;
+    if (type !== leaf.element.type || path.join('.') !== nameNode(leaf))
+      throw new RangeError(`the column "${nameNode(leaf)}" does not match the schema`);
     return [
       leaf,
       createLeafCursor({ ...table, metadata: stored.meta_data!, leaf, rows, decoder }, end),
@@ -176,6 +179,13 @@ export function openRowGroups({ path, file, legacyTypes }: ColumnFile) {
   }));
   if (rows !== Number(metadata.num_rows) || groups.some(({ first, last }) => last < first))
     throw new RangeError('its row groups do not add up');
+  // Some writers give an empty row group no columns.
+  if (
+    metadata.row_groups.some(
+      ({ num_rows, columns }) => num_rows > 0 && columns.length !== leaves.length,
+    )
+  )
+    throw new RangeError('its row groups do not match the schema');
   return { file, metadata, extent, nodes, leaves, groups, rows };
 }
 
