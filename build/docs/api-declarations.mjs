@@ -125,8 +125,8 @@ function formatSignature(checker, signature) {
   return cleanSource(checker.signatureToString(signature, undefined, formatFlags))
     .replace(/^new /, '')
     // An estimator's constructor, without what only tells the compiler about columns.
-    .replace(/^<Value = never>(.*): Configured<(.*), Value>$/, '$1: $2')
-    .replace(/ColumnOptions<\w+, Value> \| | \| ColumnOptions<\w+, Value>/, '')
+    .replace(/^<const Name extends string = string>(.*): Configured<(.*), Name>$/, '$1: $2')
+    .replace(/ColumnOptions<Name> \| | \| ColumnOptions<Name>/, '')
     .replaceAll(/(?<=\(|, )\{ [^{}]* \}(?=\??:)/g, 'options')
     .replaceAll(/ \| undefined(?=[,)])/g, '');
 }

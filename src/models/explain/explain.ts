@@ -282,6 +282,7 @@ export async function computeShapValues(
   return {
     features: listShapFeatures(explainer),
     scale: explainer.unit,
+    ...(trained.facts.classes.length > 0 && { label: trained.facts.classes[one]! }),
     baseValue: parts[0]!.baseValue,
     values: concatLists(parts.map(({ values }) => values)),
   };

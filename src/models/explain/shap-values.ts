@@ -24,6 +24,8 @@ export type ShapValues = {
    * votes, or an SVM's `distance` from the boundary.
    */
   readonly scale: ScoreUnit;
+  /** For a classifier: the class whose score is explained. A positive value speaks for it. */
+  readonly label?: string | number | boolean | bigint;
   /** The raw score when no feature is known. */
   readonly baseValue: number;
   /** For each row, one value per entry of `features`. */

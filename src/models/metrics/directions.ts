@@ -3,16 +3,16 @@ import { lossLabels } from './loss-report.ts';
 
 type Direction = 'lower' | 'higher';
 
-const assign = (direction: Direction, ...lists: readonly (readonly string[])[]) =>
+const assign = <const Key extends string>(direction: Direction, ...lists: (readonly Key[])[]) =>
   lists.flat().map((key) => [key, direction] as const);
 
 /** The metrics that models report. */
-const reported = new Map([
+const reportedDirections = [
   ...assign(
     'lower',
     ['logLoss', 'brier'],
     ['rmse', 'meanSquaredError', 'mae', 'meanAbsoluteError', 'medianAbsoluteError'],
-    Object.keys(lossLabels),
+    Object.keys(lossLabels) as (keyof typeof lossLabels)[],
     ['inertia', 'meanDistance', 'distance', 'aic', 'bic', 'perplexity'],
     // Held-out rows are like the training rows, so a better model calls fewer of them unusual.
     ['noiseRate', 'meanScore', 'anomalyRate'],
@@ -24,10 +24,15 @@ const reported = new Map([
     ['macroF1', 'microF1', 'baselineMicroF1', 'r2', 'ndcg'],
     ['explained', 'logLikelihood', 'coherence', 'tokens', 'neighbourRecall'],
   ),
-]);
+];
+const reported = new Map<string, Direction>(reportedDirections);
+
+export type ReportedMetric =
+  | (typeof reportedDirections)[number][0]
+  | `${'ndcg' | 'precision' | 'recall' | `popular${string}`}${number}`;
 
 /** The losses that only the library's functions compute. */
-const computed = new Map(
+const computed = new Map<string, Direction>(
   assign('lower', [
     'meanSquaredLogError',
     'rootMeanSquaredLogError',

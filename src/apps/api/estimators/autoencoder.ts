@@ -21,7 +21,7 @@ import type { Transformer } from './estimator-types.ts';
 import { countIterations } from '../fitted/attributes.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
-import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import type { CheckedData, CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { metadataKeys } from '../inputs/roles.ts';
 
@@ -51,6 +51,11 @@ export class AutoencoderModel {
   }
 
   /** Encodes every row as its latent vector. @throws ERR_CONFIG when X lacks columns. */
+  transform<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    options?: AbortOptions,
+  ): Promise<number[][]>;
   transform<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<number[][]> {
     return this.#predictor.predict(X, options);
   }

@@ -19,7 +19,7 @@ import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { trainingLabels } from './fit-and-apply.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
-import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import type { CheckedData, CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { metadataKeys } from '../inputs/roles.ts';
 
@@ -69,6 +69,11 @@ export class DBSCANModel {
   }
 
   /** For every row, the cluster of the nearest core point within `eps`, or −1. */
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<number[]>;
   predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
     return this.#predictor.predict(X, checks);
   }

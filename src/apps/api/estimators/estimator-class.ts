@@ -33,6 +33,7 @@ import { libraryWording } from '../options/option-names.ts';
 import { runMethod } from '../calls/life-cycle.ts';
 import { captureOptions } from '../calls/capture-options.ts';
 import { withWarnings } from '../calls/warnings.ts';
+import type { EstimatorConstructor } from '../fitted/row-types.ts';
 
 /** The members that all estimators have. */
 export interface BaseEstimator<Params> {
@@ -164,7 +165,7 @@ export function createEstimatorClass<
   model: ModelSpec,
   spec: ClassSpec,
   implementation: Implementation,
-): new (options?: Instance['params']) => Instance {
+): EstimatorConstructor<Instance> {
   const { createMembers, ...loading } = implementation;
   const rules = createParamRules(model, spec);
   const check = createCallCheck(spec, rules.has);
@@ -225,5 +226,5 @@ export function createEstimatorClass<
   }
   Object.defineProperty(Estimator, 'name', { value: spec.name });
   Object.setPrototypeOf(Estimator.prototype, unfittedPrototype);
-  return Estimator as unknown as new (options?: Instance['params']) => Instance;
+  return Estimator as unknown as EstimatorConstructor<Instance>;
 }

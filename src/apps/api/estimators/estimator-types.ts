@@ -10,7 +10,7 @@ import type { RegressionModel } from '../fitted/regression-model.ts';
 import type { AnyData, AnyRow, ColumnOf, Data, InferredData } from '../inputs/rows.ts';
 import type { FitCallOptions } from './validation-rows.ts';
 import type { WeightOptions, MetadataOptions } from '../inputs/row-values.ts';
-import type { FittedOn } from '../fitted/row-types.ts';
+import type { FittedOn, NamesColumnsOf } from '../fitted/row-types.ts';
 
 /** The label type of column T in rows of type R. */
 type ColumnLabel<R, T> = R extends unknown ? Extract<R[T & keyof R], ClassLabel> : never;
@@ -46,6 +46,7 @@ export interface Classifier<Params, Extra = unknown>
    * @throws ERR_CONFIG for invalid arguments, ERR_DATA for unusable labels, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList, Cell = unknown>(
+    this: NamesColumnsOf<R>,
     X: Data<R>,
     y: ColumnOf<R, T> | Y | readonly (readonly Cell[])[],
     options?: FitCallOptions,
@@ -68,6 +69,7 @@ export interface Regressor<Params, Extra = unknown>
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList, Cell = unknown>(
+    this: NamesColumnsOf<R>,
     X: Data<R>,
     y: ColumnOf<R, T> | Y | readonly (readonly Cell[])[],
     options?: FitCallOptions,
@@ -84,6 +86,7 @@ export interface SupervisedTransformer<Params, Model> extends BuiltInEstimator<P
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList, _Cell = unknown>(
+    this: NamesColumnsOf<R>,
     X: Data<R>,
     y: ColumnOf<R, T> | Y,
     options?: MetadataOptions,
@@ -104,6 +107,7 @@ export interface UnsupervisedEstimator<Params, Model> extends BuiltInEstimator<P
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const _T extends string, _Y extends LabelList, _Cell = unknown>(
+    this: NamesColumnsOf<R>,
     X: InferredData<R>,
     y?: unknown,
     options?: MetadataOptions,

@@ -44,7 +44,7 @@ import type { FixedOptions } from '../options/fixed-options.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
-import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import type { CheckedData, CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 
 /** Options of `MetricLearning`. */
@@ -141,6 +141,11 @@ export class FactorModel {
    * The log density of every row under probabilistic PCA. The lower, the more unusual the row; on a test set, the best
    * `nComponents` has the highest mean. @throws ERR_CONFIG as `getPrecision` does
    */
+  scoreSamples<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<number[]>;
   async scoreSamples<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
     const score = createDensityScorer(this.#readDistribution('scoreSamples', true));
     const expand = createRowExpander(this.#predictor.fitted.facts);
@@ -194,6 +199,11 @@ export class FactorModel {
   }
 
   /** Encodes each row as one number per factor. @throws ERR_CONFIG when X lacks columns */
+  transform<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    options?: AbortOptions,
+  ): Promise<Float32Array[]>;
   transform<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<Float32Array[]> {
     return this.#predictor.predict(X, options);
   }

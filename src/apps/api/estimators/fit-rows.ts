@@ -122,9 +122,9 @@ function selectVariant(
   return { model: variant, options: withDefaults(variant.options, own) };
 }
 
-/** True if a model keeps the cluster of each training row: unless rows were dropped, or are on disk. */
-const hasAssignments = (model: Learner, { spill, rowNumbers }: Samples): boolean =>
-  model.clusters !== undefined && spill === undefined && rowNumbers === undefined;
+/** True if a model keeps the cluster of each training row: unless rows were dropped. */
+const hasAssignments = (model: Learner, { rowNumbers }: Samples): boolean =>
+  model.clusters !== undefined && rowNumbers === undefined;
 
 async function assignClusters(
   session: Session,
@@ -174,7 +174,8 @@ async function prepareRows(resolved: ResolvedFit<LoadedInput>, call: FitCall) {
     options,
     ...(isIncremental && { isIncremental }),
     isDataDisposable: true as const,
-    ...(hasAssignments(model, data) && { wantsAssignments: true as const }),
+    ...(hasAssignments(model, data) &&
+      data.spill === undefined && { wantsAssignments: true as const }),
   };
   const hasThreshold = (spec.threshold ?? spec.costs) !== undefined;
   const findThreshold = hasThreshold && prepareThreshold(rowSession, { model, request }, spec);

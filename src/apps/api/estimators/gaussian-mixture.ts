@@ -39,7 +39,7 @@ import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
-import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import type { CheckedData, CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { metadataKeys } from '../inputs/roles.ts';
 
@@ -88,11 +88,21 @@ export class GaussianMixtureModel {
   }
 
   /** The likeliest component of every row, from 0. */
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<number[]>;
   predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
     return this.#predictor.predict(X, checks);
   }
 
   /** For every row, the probability of each component. */
+  predictProba<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<number[][]>;
   predictProba<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[][]> {
     const read = createReader(({ probabilities, classes: { length } }, row) =>
       copyFloats(probabilities!, row * length, length),
@@ -101,6 +111,11 @@ export class GaussianMixtureModel {
   }
 
   /** The log density of every row. The lower, the more unusual the row. */
+  scoreSamples<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<number[]>;
   scoreSamples<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
     const read = createReader(({ beside }, row) => Number(beside![0]!.of(row)));
     return this.#predictor.predictWith(X, { probabilities: false, checks }, read);

@@ -16,7 +16,7 @@ import { readClusterLabels } from '../fitted/cluster-labels.ts';
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import type { Fitted } from '../fitted/fitted.ts';
 import { Predictor } from '../fitted/predictor.ts';
-import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import type { CheckedData, CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import type { RowChecks } from '../fitted/strict.ts';
 import { splitRows } from '../inputs/matrix.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
@@ -133,6 +133,11 @@ export class HDBSCANModel {
   }
 
   /** For every row, the cluster that it would join if the hierarchy stayed as it is, or −1. */
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<number[]>;
   predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
     return this.#predictor.predict(X, checks);
   }

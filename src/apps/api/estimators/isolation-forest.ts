@@ -19,7 +19,7 @@ import type { CommonOptions, FitOptions } from './estimator.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps } from '../../../base/steps.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import type { CheckedData, CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { metadataKeys } from '../inputs/roles.ts';
 
@@ -75,16 +75,31 @@ export class IsolationForestModel {
   }
 
   /** −1 for each anomaly, and 1 for each other row. @throws ERR_CONFIG when X lacks columns */
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<number[]>;
   predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
     return this.#predictor.predict(X, checks);
   }
 
   /** The negative anomaly score of every row, from −1 to 0. The lower, the more abnormal. */
+  scoreSamples<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<number[]>;
   scoreSamples<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
     return this.#subtractScores(X, checks, 0);
   }
 
   /** `scoreSamples` minus `offset`: negative for anomalies. */
+  decisionFunction<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<number[]>;
   decisionFunction<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
     return this.#subtractScores(X, checks, -this.offset);
   }

@@ -24,7 +24,7 @@ import type { Explanation } from '../../../models/explain/explanation.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps } from '../../../base/steps.ts';
-import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import type { CheckedData, CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { metadataKeys } from '../inputs/roles.ts';
 
@@ -70,6 +70,11 @@ export class KMeansModel {
   }
 
   /** The cluster of every row, from 0. @throws ERR_CONFIG when X lacks columns. */
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    options?: AbortOptions,
+  ): Promise<number[]>;
   predict<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<number[]> {
     return this.#predictor.predict(X, options);
   }
@@ -84,6 +89,11 @@ export class KMeansModel {
   }
 
   /** The distance of every row to each center; between standardized rows if the model standardizes. */
+  transform<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    options?: AbortOptions,
+  ): Promise<number[][]>;
   transform<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<number[][]> {
     return this.#predictor.mapRows(X, options, createDistanceScorer(this.#predictor.fitted));
   }
@@ -101,7 +111,7 @@ export class KMeansModel {
     return this.#predictor.explain(X, options);
   }
 
-  /** The cluster of each training row. @throws ERR_CONFIG after `load`, out of core, or if `fit` dropped rows */
+  /** The cluster of each training row. @throws ERR_CONFIG after `load`, or if `fit` dropped rows */
   get labels(): number[] {
     const { fitted } = this.#predictor;
     return (this.#labels ??= Array.from(

@@ -12,7 +12,7 @@ import { nameOutputs } from '../fitted/fitted-params.ts';
 import { readFloatTensor, type Fitted } from '../fitted/fitted.ts';
 import { PointQueries } from '../fitted/point-queries.ts';
 import { Predictor } from '../fitted/predictor.ts';
-import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import type { CheckedData, CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { splitRows } from '../inputs/matrix.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
@@ -89,6 +89,11 @@ export class UMAPModel {
   }
 
   /** The place of every row, which does not depend on the other rows of X. A training row gets its place in `embedding`, if the search finds it. */
+  transform<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    options?: AbortOptions,
+  ): Promise<Float32Array[]>;
   transform<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<Float32Array[]> {
     return this.#predictor.predict(X, options);
   }

@@ -1,4 +1,6 @@
 // Where `load` reads from. model-bytes.ts has the other source.
+import { existsSync } from 'node:fs';
+import { configError } from '../../../base/errors.ts';
 import { attachCode, type servesByRows } from '../../../jobs/apply/saved-model.ts';
 import { loadModel } from '../../../models/store/saved.ts';
 import {
@@ -22,8 +24,19 @@ export type ModelSource = {
   readFitted(onDisk?: typeof servesByRows): Promise<Fitted>;
 };
 
+/** Every model is longer as text, and macOS has no longer path. */
+const LONG_PATH = 1024;
+
+/** @throws ERR_CONFIG for a text that holds a model, which must not end up in a message */
+function requirePath(text: string): string {
+  if (text.length <= LONG_PATH || /^\w+:\/\//.test(text) || existsSync(text)) return text;
+  const rule = 'load takes the path or URL of a folder, or the bytes of toBytes';
+  const remedy = "decode it, as with Buffer.from(text, 'base64')";
+  throw configError(rule, `a text of ${text.length} characters: ${remedy}`);
+}
+
 export const openFolder = (directory: string, signal: AbortSignal | undefined): ModelSource => ({
-  name: directory,
+  name: requirePath(directory),
   readPipelineCard: () => readPipelineCard(directory),
   readPipelineVersion: () => readPipelineVersion(directory),
   selectPart: (part) => openFolder(locatePipelineEntry(directory, part), signal),

@@ -40,7 +40,7 @@ import {
 import type { TreeMembers } from './tree-members.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
-import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
+import type { CheckedData, CheckedRow, FittedOn, Noted } from './row-types.ts';
 import { truncateModel } from './truncate.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 
@@ -159,11 +159,23 @@ export class RegressionModel {
    * The predicted numbers. With `interval: true`, each comes with the bounds of its prediction interval.
    * @throws ERR_CONFIG when X lacks columns, or the model has no interval.
    */
-  predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<PredictionInterval[]>;
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithInterval,
+  ): Promise<PredictionInterval[]>;
   /** With `quantiles: true`, a list for each row, in the order of `quantiles`. It never descends. */
-  predict<R extends AnyRow>(X: Data<R>, checks: WithQuantiles): Promise<number[][]>;
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithQuantiles,
+  ): Promise<number[][]>;
   /** Without `interval`, returns one point prediction per row. */
-  predict<R extends AnyRow>(X: Data<R>, checks?: PredictOptions): Promise<number[]>;
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<number[]>;
   predict<R extends AnyRow>(
     X: Data<R>,
     checks: PredictOptions & Views = {},
@@ -240,19 +252,19 @@ export class RegressionModel {
    */
   async score<R extends AnyRow>(
     X: Data<R>,
-    y?: LabelList,
+    y?: LabelList | MetadataOptions,
     options?: MetadataOptions,
   ): Promise<RegressionScores> {
-    return (await this.#predictor.evaluate(X, y, options)).metrics as RegressionScores;
+    return (await this.#predictor.evaluate(X, y as LabelList, options)).metrics as RegressionScores;
   }
 
   /** Reports the errors separately for small and large target values, beside a baseline that predicts the mean. */
   async report<R extends AnyRow>(
     X: Data<R>,
-    y?: LabelList,
+    y?: LabelList | MetadataOptions,
     options?: MetadataOptions,
   ): Promise<RegressionReport> {
-    const { report } = await this.#predictor.evaluate(X, y, options);
+    const { report } = await this.#predictor.evaluate(X, y as LabelList, options);
     if (report?.kind === 'numbers') return report;
     throw configError('scoring needs a regression model and at least one labeled row', 'none');
   }
@@ -269,6 +281,11 @@ export class RegressionModel {
   }
 
   /** Computes the SHAP values of every row. @throws ERR_CONFIG unless this is a tree or linear model */
+  shapValues<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    options?: AbortOptions & MarginOptions,
+  ): Promise<ShapValues>;
   shapValues<R extends AnyRow>(
     X: Data<R>,
     options: AbortOptions & MarginOptions = {},

@@ -1,9 +1,10 @@
-// Compile-time checks of single rows. `fit` notes the type of its rows in the model's type, and the methods for one row
+// Compile-time checks of column names. `fit` notes the type of its rows in the model's type, and the model's methods
 // read it from `this`. The note does not exist at run time, and does not keep one model from being assigned to another.
-import type { AnyRow } from '../inputs/rows.ts';
+import type { Numbers } from '../inputs/matrix.ts';
+import type { AnyRow, Table } from '../inputs/rows.ts';
 import type { ImageFile } from './single-image.ts';
 
-/** A model that was fitted on rows of this type, without their target. Its methods for one row check their argument. */
+/** A model that was fitted on rows of this type, without their target. Its methods check the rows that they get. */
 export interface FittedOn<Columns> {
   /** Only for the compiler. */
   readonly '~columns'?: { readonly type: Columns } | object;
@@ -67,3 +68,48 @@ type Refined<R, Columns> = unknown extends Columns
  * A row of the type R, unless it misspells one of these columns. The first member serves generic code, in which the second is not resolved.
  */
 export type CheckedRow<R, Columns> = (R & NoInfer<Columns>) | Refined<R, NoInfer<Columns>>;
+
+/** `Data`, whose rows are checked if they are a list. */
+export type CheckedData<R, Columns> =
+  | readonly CheckedRow<R, Columns>[]
+  | Numbers
+  | (Table<R> & { readonly [Symbol.unscopables]?: never });
+
+/** An estimator whose option `table` names these columns. Its `fit` checks that the rows have them. */
+export interface NamesColumns<Name> {
+  /** Only for the compiler. */
+  readonly '~named'?: Name;
+}
+
+type Field<R> = R extends unknown ? keyof R & string : never;
+
+/** How an option may name columns of R: in any case, nested, by position, or with commas between them. */
+type ColumnName<R> = [ListsColumns<R>] extends [true]
+  ? | Lowercase<Field<R>>
+    | Uppercase<Field<R>>
+    | Capitalize<Field<R>>
+    | `${Field<R>}.${string}`
+    | `${number}`
+    | `${string},${string}`
+  : string;
+
+/** The `this` of `fit`: an estimator that names only columns of R. `keyof R` serves generic code. */
+export type NamesColumnsOf<R> =
+  | (NamesColumns<NoInfer<keyof R | Field<R> | ColumnName<R>>> & { readonly params: unknown })
+  | void;
+
+type ColumnList = 'columns' | 'drop' | 'categorical' | 'numeric' | 'text' | 'tags';
+
+/** No value has this type. It infers the columns that `table` names, and leaves all checks to the type of the options. */
+type ColumnOptions<Name> = symbol & {
+  readonly table?: { readonly [List in ColumnList]?: readonly Name[] };
+};
+
+type Configured<Instance, Name> = string extends Name ? Instance : Instance & NamesColumns<Name>;
+
+/** The class of an estimator. */
+export type EstimatorConstructor<Instance extends { readonly params: unknown }> = new <
+  const Name extends string = string,
+>(
+  options?: Instance['params'] | ColumnOptions<Name>,
+) => Configured<Instance, Name>;

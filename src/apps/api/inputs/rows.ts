@@ -1,12 +1,13 @@
 // The kinds of data that `fit` and `predict` take: rows of numbers, or a table with named columns. A table is read like
 // a file, so that a column means the same in a program and on the command line.
 import { isNumberArray, type Row } from '../../../models/anywhere/cells.ts';
+import { isUint8Array } from '../../../base/built-ins.ts';
 import { configError } from '../../../base/errors.ts';
 import type { Labelling } from '../../../engine/dataset/dataset.ts';
 import type { Matrix, Numbers } from './matrix.ts';
 import type { SamplesOptions } from '../../../data/load/sample-options.ts';
 import type { Preprocessing } from '../../../data/preprocessing.ts';
-import { unknownFormError } from '../tables/sources.ts';
+import { findArrayMethod, unknownFormError } from '../tables/sources.ts';
 
 /** Any object with a field for each column, including interface types. Not an array: that is a row of numbers. */
 export type AnyRow = object & { readonly [Symbol.iterator]?: never };
@@ -69,18 +70,28 @@ export function isRows(data: Data<AnyRow>): data is readonly AnyRow[] {
   return typeof first === 'object' && first !== null && !isNumberArray(first);
 }
 
+/** What to do with binary data in place of a vector. Its bytes do not say which numbers they hold. */
+export const bytesRemedy =
+  'for float32 values, pass new Float32Array(new Uint8Array(bytes).buffer); if each byte is a value, Float32Array.from(bytes)';
+
+const isBuffer = (row: unknown) => isUint8Array(row) && 'readFloatLE' in row;
+
 /** False for a table. @throws ERR_CONFIG for untyped data, from JavaScript or a request, that is neither */
 export function isMatrix(data: unknown): data is Numbers {
   if (typeof data !== 'object' || data === null || ArrayBuffer.isView(data))
     throw unknownFormError(data);
   if (Array.isArray(data)) {
     const [first] = data as readonly unknown[];
+    if (isBuffer(first))
+      throw configError('rows[0] must be a list of numbers', `a Buffer: ${bytesRemedy}`);
     if (data.length === 0 || (typeof first === 'object' && first !== null)) return !isRows(data);
     throw configError('rows[0] must be an object, or a list of numbers', first);
   }
   // An object of arrays may have a column named `shape`.
   const isFlat =
     'shape' in data && 'data' in data && typeof (data.shape as unknown[] | null)?.[0] === 'number';
+  const isForeign = isFlat ? typeof data.data !== 'object' : findArrayMethod(data) !== undefined;
+  if (isForeign) throw unknownFormError(data);
   return isFlat || ('rowStart' in data && 'index' in data && 'value' in data);
 }
 

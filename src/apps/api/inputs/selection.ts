@@ -1,4 +1,5 @@
 // Selects rows and columns of the lists and matrices that splits, folds and pipelines work on.
+import { formatTruncatedList } from '../../../base/lists.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
 import { lookUpColumn, toRecord } from '../../../data/cells/records.ts';
 import { isRecord, toCell, toNumber, isList } from '../../../data/cells/values.ts';
@@ -82,8 +83,11 @@ export function findInputColumn(X: unknown, text: unknown): string | undefined {
 /** `findInputColumn`. @throws ERR_CONFIG if the rows lack the column */
 export function requireInputColumn(X: Data, text: string, option: string): string {
   const name = findInputColumn(X, text);
-  if (name === undefined) throw configError(`${option} must name a column of the rows`, text);
-  return name;
+  if (name !== undefined) return name;
+  const first: unknown = Array.isArray(X) ? X[0] : undefined;
+  const names = isDataTable(X) ? X.columns : isRecord(first) ? Object.keys(toRecord(first)) : [];
+  const known = names.length > 0 ? `: ${formatTruncatedList(names, 50)}` : '';
+  throw configError(`${option} must name a column of the rows${known}`, text);
 }
 
 export const hasColumn = (X: unknown, name: unknown): name is string =>

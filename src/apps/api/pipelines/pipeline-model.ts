@@ -205,6 +205,11 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     return (this.model as { readonly classes?: readonly P[] }).classes ?? [];
   }
 
+  /** The positive class, if the final model has two classes. */
+  get positive(): P | undefined {
+    return (this.model as { readonly positive?: P }).positive;
+  }
+
   /** Class probabilities of every row. @throws ERR_CONFIG unless the final model is a classifier */
   predictProba(X: Input, options: CallOptions = {}): Promise<number[][]> {
     return this.#callFinal('predictProba', X, options);

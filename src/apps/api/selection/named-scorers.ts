@@ -103,40 +103,39 @@ const scoreNumbers =
 
 const scoreInformation = scoreClusters((pairs) => normalizeInformation(pairs, 0.5));
 
-const scorers = new Map<string, NamedScorer>(
-  Object.entries({
-    meanSquaredError: scoreNumbers(meanSquaredError),
-    meanSquaredLogError: scoreNumbers(meanSquaredLogError),
-    rootMeanSquaredLogError: scoreNumbers(rootMeanSquaredLogError),
-    meanAbsolutePercentageError: scoreNumbers(meanAbsolutePercentageError),
-    maxError: scoreNumbers(maxError),
-    explainedVariance: scoreNumbers(explainedVarianceScore),
-    matthewsCorrcoef: scorePairs(([actual, predicted, sampleWeight]) =>
-      matthewsCorrcoef(actual, predicted, { sampleWeight }),
-    ),
-    adjustedRandScore: scoreClusters(adjustRandIndex),
-    normalizedMutualInfoScore: scoreInformation,
-    vMeasureScore: scoreInformation,
-    async rocAucOvrWeighted({ y, weights, classes, signal, apply }: ScoredRows) {
-      const rows = (await apply('predictProba')) as number[][];
-      const scores =
-        classes?.length === 2
-          ? await runCooperatively(
-              mapInSteps(rows.length, cellCost, (i) => rows[i]![1]!),
-              signal,
-            )
-          : rows;
-      const options = {
-        average: 'weighted',
-        classes,
-        ...(classes?.length === 2 && { positive: classes[1]! }),
-        ...(weights && { sampleWeight: weights }),
-      } as const;
-      await yieldIfDue();
-      return runCooperatively(rankClasses('auc', [y, scores], options), signal);
-    },
-  }),
-);
+const scorersByKey = {
+  meanSquaredError: scoreNumbers(meanSquaredError),
+  meanSquaredLogError: scoreNumbers(meanSquaredLogError),
+  rootMeanSquaredLogError: scoreNumbers(rootMeanSquaredLogError),
+  meanAbsolutePercentageError: scoreNumbers(meanAbsolutePercentageError),
+  maxError: scoreNumbers(maxError),
+  explainedVariance: scoreNumbers(explainedVarianceScore),
+  matthewsCorrcoef: scorePairs(([actual, predicted, sampleWeight]) =>
+    matthewsCorrcoef(actual, predicted, { sampleWeight }),
+  ),
+  adjustedRandScore: scoreClusters(adjustRandIndex),
+  normalizedMutualInfoScore: scoreInformation,
+  vMeasureScore: scoreInformation,
+  async rocAucOvrWeighted({ y, weights, classes, signal, apply }: ScoredRows) {
+    const rows = (await apply('predictProba')) as number[][];
+    const scores =
+      classes?.length === 2
+        ? await runCooperatively(
+            mapInSteps(rows.length, cellCost, (i) => rows[i]![1]!),
+            signal,
+          )
+        : rows;
+    const options = {
+      average: 'weighted',
+      classes,
+      ...(classes?.length === 2 && { positive: classes[1]! }),
+      ...(weights && { sampleWeight: weights }),
+    } as const;
+    await yieldIfDue();
+    return runCooperatively(rankClasses('auc', [y, scores], options), signal);
+  },
+};
+const scorers = new Map<string, NamedScorer>(Object.entries(scorersByKey));
 
 const rates = {
   f1: f1Score,
@@ -144,6 +143,10 @@ const rates = {
   recall: recallScore,
   jaccard: jaccardScore,
 };
+
+export type NamedScorerKey =
+  | keyof typeof scorersByKey
+  | `${keyof typeof rates}${'' | 'Macro' | 'Micro' | 'Weighted'}`;
 
 /** The scorer of a metric such as `f1` or `recallMacro`. */
 export function findNamedScorer(key: string): NamedScorer | undefined {

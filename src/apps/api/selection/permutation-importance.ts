@@ -56,12 +56,16 @@ import {
   readMetadata,
 } from '../inputs/row-metadata.ts';
 import { runCall } from '../calls/life-cycle.ts';
+import type { CheckedScoring } from './scoring-names.ts';
 
 /** Options of `permutationImportance`. */
-export type PermutationImportanceOptions<Fitted = never> = WeightOptions &
+export type PermutationImportanceOptions<
+  Fitted = never,
+  Name extends string = string,
+> = WeightOptions &
   MarginOptions & {
     /** A metric's name, or a function. Default: accuracy for classifiers, R² for regressors. */
-    readonly scoring?: string | Scorer<Fitted, never>;
+    readonly scoring?: CheckedScoring<Name, Fitted> | Scorer<Fitted, never>;
     /** Number of shuffles of each feature. Default: 5. */
     readonly nRepeats?: number;
     /** Random seed. Default: 1. */
@@ -157,11 +161,11 @@ function* listFeatures(
  * @example const { importancesMean } = await permutationImportance(model, XTest, yTest, { nRepeats: 10 });
  * @throws ERR_CONFIG for an unknown option or metric, or a sparse matrix; ERR_NOT_FINITE if a function returns NaN
  */
-export function permutationImportance<Fitted extends Evaluated>(
+export function permutationImportance<Fitted extends Evaluated, const Name extends string = string>(
   model: Fitted,
   X: AnyData,
   y?: string | LabelList,
-  options: PermutationImportanceOptions<NoInfer<Fitted>> = {},
+  options: PermutationImportanceOptions<NoInfer<Fitted>, Name> = {},
 ): Promise<PermutationImportances> {
   return runCall(options, async (options) => {
     rejectUnknownOptions('permutationImportance', options, keys);

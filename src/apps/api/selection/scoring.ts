@@ -7,8 +7,10 @@ import type { Evaluated, FittedFold } from './folds.ts';
 import { encodeLabels, type AnyLabel, type ClassLabel } from '../inputs/labels.ts';
 import type { MetricOptions } from '../metrics/metrics.ts';
 import { findNamedScorer } from './named-scorers.ts';
+import type { CheckedScoring } from './scoring-names.ts';
 import { camelCase } from '../../../base/name-case.ts';
-import { chooseSearchMetric } from '../../../models/search/metric.ts';
+import { warn } from '../calls/warnings.ts';
+import { chooseSearchMetric, foldDependentMetrics } from '../../../models/search/metric.ts';
 import type { MetadataOptions } from '../inputs/row-values.ts';
 import { readValues, type RowSubset } from '../inputs/selection.ts';
 import { suggestOption } from '../../../models/core/options/suggest-option.ts';
@@ -33,11 +35,11 @@ export type Scorer<Fitted, Row> = {
 }['score'];
 
 /** One metric, a list of names, or metrics under names of your choice. */
-export type Scorings<Fitted, Row> =
-  | string
+export type Scorings<Fitted, Row, Name extends string = string> =
+  | CheckedScoring<Name, Fitted>
   | Scorer<Fitted, Row>
-  | readonly string[]
-  | Readonly<Record<string, string | Scorer<Fitted, Row>>>;
+  | readonly CheckedScoring<Name, Fitted>[]
+  | Readonly<Record<string, CheckedScoring<Name, Fitted> | Scorer<Fitted, Row>>>;
 
 export type Scoring = Scorings<Evaluated, unknown> | undefined;
 
@@ -293,6 +295,23 @@ export type FoldResult = {
   readonly scoreTime: number;
 };
 
+/** Says why a score that was asked for is NaN. */
+function warnOfUndefinedScores(test: Metrics, scoring: Scoring): void {
+  const isRegression = 'rmse' in test;
+  if (!isRegression && !('logLoss' in test || 'accuracy' in test)) return;
+  for (const { name, key } of listScores(scoring)) {
+    if (!foldDependentMetrics.includes(key) || key in test || isRegression !== (key === 'r2'))
+      continue;
+    const cause = isRegression
+      ? 'one target value'
+      : 'one class, as when a class has fewer rows than there are folds';
+    warn(
+      `${name} is undefined for a fold whose test rows have ${cause}: use a smaller cv`,
+      'SINGLE_CLASS',
+    );
+  }
+}
+
 export async function scoreFold(
   { fitted, fitTime, positive, ...parts }: FittedFold<Evaluated>,
   {
@@ -304,6 +323,7 @@ export async function scoreFold(
 ): Promise<FoldResult> {
   const [startMs, request] = [performance.now(), { scoring, isAlone, positive, signal }];
   const test = await scorePart(fitted, parts.test, request);
+  warnOfUndefinedScores(test, scoring);
   const scoreTime = (performance.now() - startMs) / 1000;
   const isPrivate =
     briefScorers.has(fitted) &&

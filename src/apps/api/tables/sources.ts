@@ -143,6 +143,12 @@ export function openList(values: ArrayLike<unknown>): ChunkColumn {
   return isArrowVector(values) ? openVector(values) : openArray(values);
 }
 
+/** For a matrix or a tensor of another package, such as TensorFlow.js, ml-matrix or math.js: the method that gives its rows. */
+export function findArrayMethod(X: object): string | undefined {
+  const names = ['arraySync', 'to2DArray', 'tolist', ...('isMatrix' in X ? ['toArray'] : [])];
+  return names.find((name) => typeof (X as Fields)[name] === 'function');
+}
+
 /** The error for data in none of the known forms. It names what was given, and never dumps it. */
 export function unknownFormError(X: unknown): SystemError {
   const rule =
@@ -153,6 +159,8 @@ export function unknownFormError(X: unknown): SystemError {
   const type = (X['constructor'] as { name?: string } | undefined)?.name ?? 'Object';
   const describe = () => {
     if ('then' in X) return `${type === 'Promise' ? 'a Promise' : 'a query'}: await it first`;
+    const method = findArrayMethod(X);
+    if (method !== undefined) return `an instance of ${type}: pass the result of its ${method}()`;
     if (Array.isArray(X['rows'])) return 'the result of a query: pass its rows';
     if (ArrayBuffer.isView(X)) return `a ${type}: pass { data, shape: [rows, columns] }`;
     if (type !== 'Object') return `an instance of ${type}: convert it to one of these`;

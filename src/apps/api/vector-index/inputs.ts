@@ -1,5 +1,5 @@
 // Checks and copies the ids and vectors of a call to `VectorIndex`, before the call returns.
-import { readArrayTag } from '../../../base/built-ins.ts';
+import { isUint8Array, readArrayTag } from '../../../base/built-ins.ts';
 import { configError, formatExcerpt, SystemError } from '../../../base/errors.ts';
 import { freeBuffer } from '../../../base/free.ts';
 import { createPrng } from '../../../base/prng.ts';
@@ -8,6 +8,7 @@ import type { Id } from '../../../models/factors/mf/ids.ts';
 import { batchNodes, type IndexSettings } from '../../../models/vector-index/storage.ts';
 import type { Batch } from '../../../models/vector-index/vectors.ts';
 import { isFlatMatrix } from '../inputs/matrix.ts';
+import { bytesRemedy } from '../inputs/rows.ts';
 
 type Metric = IndexSettings['metric'];
 
@@ -47,6 +48,8 @@ export function requireDimensions(id: Id | undefined, found: number, wanted: num
 }
 
 function requireList(id: Id | undefined, vector: unknown): ArrayLike<unknown> {
+  // A driver returns a BLOB as a Buffer, or as node:sqlite does, as a plain Uint8Array.
+  if (isUint8Array(vector)) refuse(id, `must be numbers, got bytes\n${bytesRemedy}`);
   const isList = Array.isArray(vector) || readArrayTag(vector) !== undefined;
   if (isList && (vector as unknown[]).length > 0) return vector as unknown[];
   return refuse(id, `must be an array or a typed array of numbers, got ${formatExcerpt(vector)}`);

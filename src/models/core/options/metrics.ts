@@ -25,21 +25,22 @@ export const metricNames = [
 ] as MetricName[];
 
 /** scikit-learn's and XGBoost's names, in camel case and without `neg`, where `score` has another. */
-const metricKeys = new Map(
-  Object.entries({
-    rocAuc: 'auc',
-    rocAucOvr: 'auc',
-    aucpr: 'averagePrecision',
-    logloss: 'logLoss',
-    mlogloss: 'logLoss',
-    mae: 'meanAbsoluteError',
-    f1Macro: 'macroF1',
-    brierScore: 'brier',
-    rootMeanSquaredError: 'rmse',
-    meanPoissonDeviance: 'deviance',
-    meanGammaDeviance: 'deviance',
-  }),
-);
+const otherNames = {
+  rocAuc: 'auc',
+  rocAucOvr: 'auc',
+  aucpr: 'averagePrecision',
+  logloss: 'logLoss',
+  mlogloss: 'logLoss',
+  mae: 'meanAbsoluteError',
+  f1Macro: 'macroF1',
+  brierScore: 'brier',
+  rootMeanSquaredError: 'rmse',
+  meanPoissonDeviance: 'deviance',
+  meanGammaDeviance: 'deviance',
+};
+const metricKeys = new Map(Object.entries(otherNames));
+
+export type OtherMetricName = keyof typeof otherNames;
 
 /** The key of a metric in results, from that key or from scikit-learn's name, such as `neg_log_loss`. */
 export function toMetricKey(name: string): string {
