@@ -40,11 +40,16 @@ import { cellCost, forEachInSteps, mapInSteps } from '../../../base/steps.ts';
 import type { Split } from '../../../models/splits/attributes.ts';
 import { createClassFinder } from '../../../data/cells/answers.ts';
 import { runCall } from '../calls/life-cycle.ts';
+import type { CheckedScoring } from './scoring-names.ts';
 
 /** Options of `crossValidate`. */
-export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
+export type CrossValidateOptions<
+  Fitted = never,
+  Row = never,
+  Name extends string = string,
+> = FoldOptions & {
   /** Further metrics: names such as `'f1'`, or a function whose result is listed as `score`. */
-  readonly scoring?: Scorings<Fitted, Row>;
+  readonly scoring?: Scorings<Fitted, Row, Name>;
   /** Also scores the training rows, as `trainScore` and so on. */
   readonly returnTrainScore?: boolean;
   /** Keeps the model of each fold, as `estimator`. */
@@ -54,12 +59,16 @@ export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
 };
 
 /** Options of `crossValScore`. */
-export type CrossValScoreOptions<Fitted = never, Row = never> = FoldOptions & {
+export type CrossValScoreOptions<
+  Fitted = never,
+  Row = never,
+  Name extends string = string,
+> = FoldOptions & {
   /**
    * A metric's name, such as `'roc_auc'`, or a function. A name with `neg_` gives the negated loss. Default: accuracy for
    * classifiers, R² for regressors.
    */
-  readonly scoring?: string | Scorer<Fitted, Row>;
+  readonly scoring?: CheckedScoring<Name, Fitted> | Scorer<Fitted, Row>;
 };
 
 /** Options of `crossValPredict`. */
@@ -140,11 +149,12 @@ export function crossValidate<
   Fitted extends Evaluated = FittedBy<Model>,
   R extends AnyRow = AnyRow,
   const T extends string = string,
+  const Name extends string = string,
 >(
   model: Model & AnyEstimator,
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
-  options: CrossValidateOptions<NoInfer<Fitted>, NoInfer<R>> = {},
+  options: CrossValidateOptions<NoInfer<Fitted>, NoInfer<R>, Name> = {},
 ): Promise<
   ScoresOf<Fitted>[] &
     FoldColumns & {
@@ -199,11 +209,12 @@ export function crossValScore<
   Fitted extends Evaluated = FittedBy<Model>,
   R extends AnyRow = AnyRow,
   const T extends string = string,
+  const Name extends string = string,
 >(
   model: Model & AnyEstimator,
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
-  options: CrossValScoreOptions<NoInfer<Fitted>, NoInfer<R>> = {},
+  options: CrossValScoreOptions<NoInfer<Fitted>, NoInfer<R>, Name> = {},
 ): Promise<number[]> {
   return runCall(options, async (options) => {
     rejectUnknownOptions('crossValScore', options, { ...foldKeys, scoring: true });

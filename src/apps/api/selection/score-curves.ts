@@ -21,13 +21,19 @@ import { warn } from '../calls/warnings.ts';
 import { runCall } from '../calls/life-cycle.ts';
 
 /** Options of `learningCurve`. */
-export type LearningCurveOptions<Fitted = never> = CrossValScoreOptions<Fitted> & {
+export type LearningCurveOptions<
+  Fitted = never,
+  Name extends string = string,
+> = CrossValScoreOptions<Fitted, never, Name> & {
   /** Numbers of training rows, or fractions of them if none is above 1. Default: five from 0.1 to 1. */
   readonly trainSizes?: readonly number[];
 };
 
 /** Options of `validationCurve`. */
-export type ValidationCurveOptions<Fitted = never> = CrossValScoreOptions<Fitted> & {
+export type ValidationCurveOptions<
+  Fitted = never,
+  Name extends string = string,
+> = CrossValScoreOptions<Fitted, never, Name> & {
   /** The hyperparameter that varies. */
   readonly paramName: string;
   /** Its values. */
@@ -131,11 +137,11 @@ function drawRows(rows: Int32Array, size: number, prng: Prng, { strata, strataCo
  * Scores an estimator on growing random subsets of each fold's training rows. If the test scores still rise, more rows would help.
  * @example const { trainSizes, testScores } = await learningCurve(new Ridge(), houses, 'price', { trainSizes: [0.5, 1] });
  */
-export function learningCurve<Model>(
+export function learningCurve<Model, const Name extends string = string>(
   model: Model & AnyEstimator,
   X: AnyData,
   y?: string | LabelList,
-  options: LearningCurveOptions<FittedBy<Model>> = {},
+  options: LearningCurveOptions<FittedBy<Model>, Name> = {},
 ): Promise<CurveScores & { trainSizes: number[] } & readonly [number[], number[][], number[][]]> {
   return runCall(options, async (options) => {
     rejectUnknownOptions('learningCurve', options, {
@@ -173,11 +179,11 @@ export function learningCurve<Model>(
  * Scores an estimator for each value of one hyperparameter, on the same folds.
  * @example const { testScores } = await validationCurve(new Ridge(), X, y, { paramName: 'alpha', paramRange: [0.1, 10] });
  */
-export function validationCurve<Model>(
+export function validationCurve<Model, const Name extends string = string>(
   model: Model & AnyEstimator,
   X: AnyData,
   y: string | LabelList | undefined,
-  options: ValidationCurveOptions<FittedBy<Model>>,
+  options: ValidationCurveOptions<FittedBy<Model>, Name>,
 ): Promise<CurveScores & readonly [number[][], number[][]]> {
   return runCall(options, async (options) => {
     rejectUnknownOptions('validationCurve', options, {

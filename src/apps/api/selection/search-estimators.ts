@@ -44,7 +44,7 @@ const delegated = [
 
 /** The result of a search, with the best model's classes, and its methods for predicting, scoring and saving. */
 export type FittedSearch<Params, Fitted> = Omit<SearchResult<Params, Fitted>, 'score'> &
-  Pick<Fitted, ((typeof delegated)[number] | 'classes') & keyof Fitted>;
+  Pick<Fitted, ((typeof delegated)[number] | 'classes' | 'positive') & keyof Fitted>;
 
 type RefitOptions = {
   /**
@@ -55,10 +55,20 @@ type RefitOptions = {
 };
 
 /** Options of `GridSearchCV`. */
-export type GridSearchCVOptions<Fitted = never> = GridOptions<Fitted> & RefitOptions;
+export type GridSearchCVOptions<Fitted = never, Name extends string = string> = GridOptions<
+  Fitted,
+  never,
+  Name
+> &
+  RefitOptions;
 
 /** Options of `RandomizedSearchCV`. */
-export type RandomizedSearchCVOptions<Fitted = never> = SearchOptions<Fitted> & RefitOptions;
+export type RandomizedSearchCVOptions<Fitted = never, Name extends string = string> = SearchOptions<
+  Fitted,
+  never,
+  Name
+> &
+  RefitOptions;
 
 /** One grid, or a list of grids that are all searched. */
 type Grids<Params> = Grid<NoInfer<Params>> | readonly Grid<NoInfer<Params>>[];
@@ -100,7 +110,10 @@ function delegate(result: { readonly bestEstimator: unknown }): object {
       : () => throwConfigError(`${method} needs a search with refit: true`);
     if (value) Object.defineProperty(result, method, { value });
   }
-  return Object.defineProperty(result, 'classes', { value: best?.['classes'] });
+  return Object.defineProperties(result, {
+    classes: { value: best?.['classes'] },
+    positive: { value: best?.['positive'] },
+  });
 }
 
 /** Gives a search its members. `args`: the estimator, the space and the options, or all by name. @throws ERR_CONFIG */
@@ -171,7 +184,11 @@ function configureSearch(own: object, kind: SearchKind, args: readonly unknown[]
  * Manual: Hyperparameter tuning, in `perpetuum/docs/guide/hyperparameter-tuning.md`.
  * @example const search = await new GridSearchCV(new RandomForestClassifier(), { maxDepth: [4, 8] }, { cv: 3 }).fit(X, y);
  */
-export class GridSearchCV<Params extends object, Fitted extends Evaluated> {
+export class GridSearchCV<
+  Params extends object,
+  Fitted extends Evaluated,
+  const Name extends string = string,
+> {
   /** Runs the search, and fits the best candidate to all rows. */
   declare readonly fit: SearchFit<Params, Fitted>;
   /** The arguments of the constructor, by name. */
@@ -182,9 +199,9 @@ export class GridSearchCV<Params extends object, Fitted extends Evaluated> {
   constructor(
     estimator: Estimator<Params, Fitted>,
     paramGrid: Grids<Params>,
-    options?: GridSearchCVOptions<NoInfer<Fitted>>,
+    options?: GridSearchCVOptions<NoInfer<Fitted>, Name>,
   );
-  constructor(options: GridArguments<Params, Fitted> & GridSearchCVOptions<NoInfer<Fitted>>);
+  constructor(options: GridArguments<Params, Fitted> & GridSearchCVOptions<NoInfer<Fitted>, Name>);
   constructor(...args: readonly unknown[]) {
     const kind = { name: 'GridSearchCV', keys: gridKeys, spaceKey: 'paramGrid' };
     configureSearch(this, { ...kind, method: 'grid' }, args);
@@ -200,7 +217,11 @@ export class GridSearchCV<Params extends object, Fitted extends Evaluated> {
  * Manual: Hyperparameter tuning, in `perpetuum/docs/guide/hyperparameter-tuning.md`.
  * @example const search = await new RandomizedSearchCV(new Ridge(), { alpha: { min: 0.01, max: 100, log: true } }).fit(X, y);
  */
-export class RandomizedSearchCV<Params extends object, Fitted extends Evaluated> {
+export class RandomizedSearchCV<
+  Params extends object,
+  Fitted extends Evaluated,
+  const Name extends string = string,
+> {
   /** Runs the search, and fits the best candidate to all rows. */
   declare readonly fit: SearchFit<Params, Fitted>;
   /** The arguments of the constructor, by name. */
@@ -211,10 +232,10 @@ export class RandomizedSearchCV<Params extends object, Fitted extends Evaluated>
   constructor(
     estimator: Estimator<Params, Fitted>,
     paramDistributions: Spaces<Params>,
-    options?: RandomizedSearchCVOptions<NoInfer<Fitted>>,
+    options?: RandomizedSearchCVOptions<NoInfer<Fitted>, Name>,
   );
   constructor(
-    options: RandomizedArguments<Params, Fitted> & RandomizedSearchCVOptions<NoInfer<Fitted>>,
+    options: RandomizedArguments<Params, Fitted> & RandomizedSearchCVOptions<NoInfer<Fitted>, Name>,
   );
   constructor(...args: readonly unknown[]) {
     const kind = { name: 'RandomizedSearchCV', keys: searchKeys, spaceKey: 'paramDistributions' };

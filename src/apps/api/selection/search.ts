@@ -64,14 +64,14 @@ export type SearchSpace<Params> = {
 };
 
 /** Options of `gridSearch`. */
-export type GridOptions<Fitted = never, Row = never> = FoldOptions & {
+export type GridOptions<Fitted = never, Row = never, Name extends string = string> = FoldOptions & {
   /**
    * The metric that compares the candidates: a name such as `'roc_auc'`, `'f1'` or `'rmse'`, or a function whose result is
    * listed as the metric `score`. Losses and errors are minimized. Default: accuracy for classifiers; R² for regressors,
    * or their loss if it is not the squared error.
    * @example scoring: async (model, X, y) => f1Score(y, await model.predict(X))
    */
-  readonly scoring?: Scorings<Fitted, Row>;
+  readonly scoring?: Scorings<Fitted, Row, Name>;
   /** Also scores the training rows, for `cvResults.meanTrainScore`. Default: false. */
   readonly returnTrainScore?: boolean;
   /** Time after which no further trial starts: seconds, or a string such as `'10m'`. The final refit is not included. Default: no limit. */
@@ -83,7 +83,11 @@ export type GridOptions<Fitted = never, Row = never> = FoldOptions & {
 };
 
 /** Options of `randomSearch` and `halvingSearch`. */
-export type SearchOptions<Fitted = never, Row = never> = GridOptions<Fitted, Row> & {
+export type SearchOptions<Fitted = never, Row = never, Name extends string = string> = GridOptions<
+  Fitted,
+  Row,
+  Name
+> & {
   /**
    * Number of candidates to draw. Default: 20. With a `budget`, `randomSearch` draws up to 1000. If the space has only
    * lists, `halvingSearch` takes all combinations.
@@ -256,12 +260,13 @@ export function gridSearch<
   Fitted extends Evaluated,
   R extends AnyRow,
   const T extends string,
+  const Name extends string = string,
 >(
   model: Estimator<Params, Fitted>,
   grid: Grid<NoInfer<Params>> | readonly Grid<NoInfer<Params>>[],
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
-  options: GridOptions<NoInfer<Fitted>, NoInfer<R>> = {},
+  options: GridOptions<NoInfer<Fitted>, NoInfer<R>, Name> = {},
 ): Promise<SearchResult<Params, Fitted>> {
   return runCall(options, (own) => search('grid', { model, space: grid, X, y }, own));
 }
@@ -277,12 +282,13 @@ export function randomSearch<
   Fitted extends Evaluated,
   R extends AnyRow,
   const T extends string,
+  const Name extends string = string,
 >(
   model: Estimator<Params, Fitted>,
   space: SearchSpace<NoInfer<Params>> | readonly SearchSpace<NoInfer<Params>>[],
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
-  options: SearchOptions<NoInfer<Fitted>, NoInfer<R>> = {},
+  options: SearchOptions<NoInfer<Fitted>, NoInfer<R>, Name> = {},
 ): Promise<SearchResult<Params, Fitted>> {
   return runCall(options, (own) => search('random', { model, space, X, y }, own));
 }
@@ -298,12 +304,13 @@ export function halvingSearch<
   Fitted extends Evaluated,
   R extends AnyRow,
   const T extends string,
+  const Name extends string = string,
 >(
   model: Estimator<Params, Fitted>,
   space: SearchSpace<NoInfer<Params>> | readonly SearchSpace<NoInfer<Params>>[],
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
-  options: SearchOptions<NoInfer<Fitted>, NoInfer<R>> = {},
+  options: SearchOptions<NoInfer<Fitted>, NoInfer<R>, Name> = {},
 ): Promise<SearchResult<Params, Fitted>> {
   return runCall(options, (own) => search('halving', { model, space, X, y }, own));
 }
