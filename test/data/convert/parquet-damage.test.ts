@@ -116,6 +116,11 @@ const footers: Record<string, readonly [(metadata: FileMetaData) => unknown, Reg
     ({ schema }) => (schema[2]!.converted_type = 'DATE'),
     /date stored as INT64/,
   ],
+  'a scale above the precision': [
+    ({ schema }) =>
+      Object.assign(schema[2]!, { converted_type: 'DECIMAL', precision: 3, scale: 4 }),
+    /invalid scale/,
+  ],
   'a node outside the tree': [({ schema }) => schema.push(schema[2]!), /not a tree/],
   'a chunk too many': [
     ({ row_groups }) => row_groups[0]!.columns.push(row_groups[0]!.columns[0]!),
@@ -191,7 +196,26 @@ test('parquet: runs may end with padding, but not with more values', () => {
   check(10, 20, 1, 0, 0, 0);
   check(11, 20, 1, 3, 255, 255);
   assert.throws(() => check(9, 20, 1), /do not match/);
+  assert.throws(() => check(8, 63, 255, 255), /ends before/);
   assert.throws(() => check(10, 20, 1, 3, 255, 255), /do not match/);
+});
+
+test('parquet: no entry continues an empty list', async () => {
+  const buffer = parquetWriteBuffer({
+    columnData: [{ name: 'x', data: [[], ['a'], ['b', 'c']] }],
+    schema: [
+      { name: 'root', num_children: 1 },
+      { name: 'x', repetition_type: 'REQUIRED', converted_type: 'LIST', num_children: 1 },
+      { name: 'list', repetition_type: 'REPEATED', num_children: 1 },
+      { name: 'element', repetition_type: 'REQUIRED', type: 'BYTE_ARRAY', converted_type: 'UTF8' },
+    ],
+    codec: 'UNCOMPRESSED',
+  });
+  const bytes = Buffer.from(buffer);
+  await readCells(bytes);
+  // One bit-packed run of repetition levels, then one of definition levels. Now 'a' continues the first row.
+  bytes[bytes.indexOf(Uint8Array.of(3, 0b1000, 3, 0b1110)) + 1] = 0b0010;
+  assert.match(await openFailure(bytes, { wrapping: 'parquet' }), /an empty list has items/);
 });
 
 test.run();

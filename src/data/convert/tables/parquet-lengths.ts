@@ -44,5 +44,19 @@ export function assertRunCount(bytes: Uint8Array, width: number, count: number):
       throw new RangeError(UNMATCHED_VALUES);
     left -= isPacked ? 8 * length : length;
     reader.offset += isPacked ? length * width : (width + 7) >> 3;
+    // Some writers leave out the padding of the last eight values.
+    if (isPacked && reader.offset > bytes.length + width) throw new RangeError(CUT_PAGE);
+  }
+}
+
+/** @throws RangeError if an entry continues a list that is null or empty. See `SchemaNode` for `itemLevels`. */
+export function assertListItems(
+  repetitions: Int32Array,
+  definitions: Int32Array,
+  itemLevels: readonly number[],
+): void {
+  for (let i = 1; i < repetitions.length; i++) {
+    if (Math.min(definitions[i - 1]!, definitions[i]!) < itemLevels[repetitions[i]!]!)
+      throw new RangeError('an empty list has items');
   }
 }

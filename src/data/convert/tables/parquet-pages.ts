@@ -11,7 +11,12 @@ import { once } from '../../../base/once.ts';
 import { countBits, type PageDecoder } from './parquet-decoder.ts';
 import { convertToPlain } from './parquet-encodings.ts';
 import { createLeafDecoder } from './parquet-leaves.ts';
-import { assertPlainCount, assertRunCount, UNMATCHED_VALUES } from './parquet-lengths.ts';
+import {
+  assertListItems,
+  assertPlainCount,
+  assertRunCount,
+  UNMATCHED_VALUES,
+} from './parquet-lengths.ts';
 import {
   decompressLz4,
   decompressLz4Raw,
@@ -216,12 +221,18 @@ function openDataPage(chunk: ChunkState, page: StoredPage, { first, last }: Rang
   const end = starts === undefined ? last - first : starts[last - first];
   // Rare encodings are decoded as a whole.
   const wanted = hasCodes(encoding) || encoding === 'PLAIN' ? Math.min(end ?? count, count) : count;
+  const levels = {
+    definitions: once(() => decoder.decodeLevels(parts().definitions, wanted, definition)),
+    repetitions: once(() => decoder.decodeLevels(parts().repetitions, wanted, repetition)),
+  };
   const decodeValues = () => {
     const { definitions, values } = parts();
     const mayHaveNulls = definition > 0 && !startsWithRleRun(definition, definitions, wanted);
     const { count: present, positions } = mayHaveNulls
       ? decoder.locateValues(definitions, wanted, definition)
       : { count: wanted };
+    if (positions !== undefined && repetition > 0)
+      assertListItems(levels.repetitions(), levels.definitions(), leaf.itemLevels);
     const isWhole = wanted === count;
     // Writers disagree on what a null is in nested columns.
     const nulls =
@@ -231,11 +242,7 @@ function openDataPage(chunk: ChunkState, page: StoredPage, { first, last }: Rang
     const column = decodePageValues(chunk, values(), { encoding, count: present, isWhole });
     return positions === undefined ? column : gatherRows(decoder, column, positions);
   };
-  const entries = {
-    values: once(decodeValues),
-    definitions: once(() => decoder.decodeLevels(parts().definitions, wanted, definition)),
-    repetitions: once(() => decoder.decodeLevels(parts().repetitions, wanted, repetition)),
-  };
+  const entries = { ...levels, values: once(decodeValues) };
   return { first, last: first + (starts?.length ?? count), count, starts, entries };
 }
 

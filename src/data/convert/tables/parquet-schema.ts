@@ -13,6 +13,8 @@ export type SchemaNode = {
   readonly definition: number;
   /** The number of repeated nodes on its path, including itself. */
   readonly repetition: number;
+  /** For each repetition level, the least definition level at which its list has items. */
+  readonly itemLevels: readonly number[];
   /** The index of its first leaf among the columns of a row group. */
   readonly column: number;
   readonly isInVariant: boolean;
@@ -35,20 +37,23 @@ export const listLeaves = (node: SchemaNode): SchemaNode[] =>
 /** The top-level nodes. Groups without leaves store nothing, and are left out. */
 export function assignLevels(root: SchemaTree): readonly SchemaNode[] {
   let columns = 0;
-  type Levels = Pick<SchemaNode, 'definition' | 'repetition' | 'isInVariant'>;
+  type Levels = Pick<SchemaNode, 'definition' | 'repetition' | 'itemLevels' | 'isInVariant'>;
   const visit = (parent: SchemaTree, above: Levels): SchemaNode[] =>
     parent.children.flatMap((tree) => {
       const [{ element, path }, column] = [tree, columns];
       const levels = {
         definition: above.definition + Number(element.repetition_type !== 'REQUIRED'),
         repetition: above.repetition + Number(isRepeated(tree)),
+        itemLevels: isRepeated(tree)
+          ? [...above.itemLevels, above.definition + 1]
+          : above.itemLevels,
         isInVariant: above.isInVariant || isVariant(tree),
       };
       if (isLeaf(tree)) columns += 1;
       const children = visit(tree, levels);
       return columns === column ? [] : [{ element, path, children, column, ...levels }];
     });
-  return visit(root, { definition: 0, repetition: 0, isInVariant: false });
+  return visit(root, { definition: 0, repetition: 0, itemLevels: [0], isInVariant: false });
 }
 
 function findRepeatedChild({ element, children }: SchemaNode, type: 'LIST' | 'MAP') {

@@ -78,12 +78,18 @@ const physicalTypes: Partial<Record<LogicalType['kind'], RegExp>> = {
   timestamp: /INT64|INT96/,
 };
 
-/** @throws if the physical type of a leaf cannot hold its logical type, as far as we know */
+/** @throws if the physical type of a leaf cannot hold its logical type, or a decimal has an invalid scale */
 function assertAnnotation(element: SchemaElement): void {
   const { type, type_length, name } = element;
-  const { kind } = describeElement(element);
-  if (type !== undefined && physicalTypes[kind]?.test(`${type} ${type_length}`) === false)
-    throw unsupportedParquetError(`the type ${kind} stored as ${type} in "${name}"`);
+  const logical = describeElement(element);
+  if (type !== undefined && physicalTypes[logical.kind]?.test(`${type} ${type_length}`) === false)
+    throw unsupportedParquetError(`the type ${logical.kind} stored as ${type} in "${name}"`);
+  if (logical.kind !== 'decimal') return;
+  // Writers repeat the scale for old readers.
+  const { scale, precision } = logical;
+  const repeated = element.converted_type === 'DECIMAL' ? element.scale : undefined;
+  if (!(scale >= 0 && scale <= precision && precision > 0 && scale === (repeated ?? scale)))
+    throw new RangeError(`the column "${name}" has an invalid scale`);
 }
 
 export const findMetadataValue = (

@@ -1,7 +1,7 @@
 // Reads a Parquet file as typed columns: its footer, the names of its columns, and its chunks of rows.
 //
 //   pages (parquet-pages.ts)  →  rows of a leaf (parquet-cursor.ts)  →  columns of a field (parquet-fields.ts)
-import type { FileMetaData } from 'hyparquet';
+import type { FileMetaData, RowGroup } from 'hyparquet';
 import { readExactly, type ByteReader } from '../../../base/files/bytes.ts';
 import { findIndices, groupBy, maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
@@ -180,11 +180,10 @@ export function openRowGroups({ path, file, legacyTypes }: ColumnFile) {
   if (rows !== Number(metadata.num_rows) || groups.some(({ first, last }) => last < first))
     throw new RangeError('its row groups do not add up');
   // Some writers give an empty row group no columns.
-  if (
-    metadata.row_groups.some(
-      ({ num_rows, columns }) => num_rows > 0 && columns.length !== leaves.length,
-    )
-  )
+  const isComplete = ({ num_rows, columns }: RowGroup) =>
+    (num_rows === 0n || columns.length === leaves.length) &&
+    columns.every(({ meta_data }) => meta_data?.total_uncompressed_size !== undefined);
+  if (!metadata.row_groups.every(isComplete))
     throw new RangeError('its row groups do not match the schema');
   return { file, metadata, extent, nodes, leaves, groups, rows };
 }
