@@ -9,6 +9,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
+import { addChecksum } from '../../src/base/checksum.ts';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { formatResult, formatResultJson } from '../../src/apps/cli/result.ts';
 import { load } from '../../src/index.ts';
@@ -77,7 +78,8 @@ function stripLogFolder(log: string): void {
   const card = join(log, 'run.json');
   if (!existsSync(card)) return;
   const text = readFileSync(card, 'utf8');
-  writeFileSync(card, text.replaceAll(process.cwd(), '/srv/example'));
+  const { checksum: _, ...content } = JSON.parse(text.replaceAll(process.cwd(), '/srv/example'));
+  writeFileSync(card, `${JSON.stringify(addChecksum(content), null, 2)}\n`);
 }
 
 /** The transcript of the same questions to this version, which writes models and logs anew. */

@@ -106,7 +106,7 @@ test("named code: a log's ssh command", () =>
       label: 'amount',
       log: at('log'),
     });
-    const card = JSON.parse(fs.readFileSync(at('log/run.json'), 'utf8')) as object;
+    const { checksum: _, ...card } = JSON.parse(fs.readFileSync(at('log/run.json'), 'utf8'));
     const launch = { hosts: { kind: 'local', size: 1 }, ssh: 'node loss.mjs' };
     fs.writeFileSync(at('log/run.json'), JSON.stringify({ ...card, launch }));
     await refuse('rerun log', "add --ssh 'node loss.mjs'");

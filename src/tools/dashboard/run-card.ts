@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { downgradeJob, isWeighting, upgradeJob } from '../../base/stored-names/options.ts';
+import { verifyChecksum } from '../../base/checksum.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { DataFile } from '../../data/data-files.ts';
 import { redactStrings } from '../../base/files/address.ts';
@@ -42,6 +43,23 @@ export type RunCard = {
   /** Data, test data, and the module of a user's program. */
   readonly files: readonly DataFile[];
 };
+
+/** The fields of a card that has no checksum: one of an earlier release, or one that the user has edited. */
+const cardKeys = [
+  'format',
+  'version',
+  'node',
+  'platform',
+  'processor',
+  'cores',
+  'startedAt',
+  'command',
+  'folder',
+  'job',
+  'hosts',
+  'launch',
+  'files',
+] satisfies readonly (keyof RunCard)[];
 
 export type RunInfo = Pick<RunCard, 'hosts' | 'command' | 'launch' | 'startedAt'> & {
   readonly job: TrainJob;
@@ -111,6 +129,10 @@ export async function readCard(directory: string): Promise<RunCard> {
   }
   if (card?.format !== cardFormat) {
     throw refuse(`must have format ${cardFormat}, got ${String(card?.format)}`);
+  }
+  if (verifyChecksum(card, cardKeys) === 'damaged') {
+    const remedy = 'restore it; if you have edited it, remove its "checksum"';
+    throw new SystemError('ERR_DATA', `${path} was changed after the run\n${remedy}`);
   }
   if (typeof card.job?.options !== 'object') throw refuse('is corrupt: it has no job');
   return { ...(card as RunCard), job: await upgradeWeighting(upgradeJob(card.job), directory) };

@@ -17,6 +17,7 @@ import { finished } from 'node:stream/promises';
 import { isProgramPath } from '../../base/program-path.ts';
 import { requireLocalPath } from '../../base/files/address.ts';
 import { toWriteError } from '../../base/files/failure.ts';
+import { addChecksum } from '../../base/checksum.ts';
 import { writeFileAtomic } from '../../base/files/atomic-file.ts';
 import {
   applyPermissionsAt,
@@ -81,7 +82,7 @@ async function writeCard(folder: string, what: string, { facts, rank }: RunLogOp
   const card = createRunCard(facts);
   const write = (files: RunCard['files']) =>
     writeFileAtomic(join(folder, cardName), what, [
-      `${JSON.stringify({ ...card, files }, null, 2)}\n`,
+      `${JSON.stringify(addChecksum({ ...card, files }), null, 2)}\n`,
     ]);
   await write([]);
   const measured = fingerprintFiles(listInputFiles(card), abort.signal);
