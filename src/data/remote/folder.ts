@@ -27,8 +27,8 @@ async function withConnection<T>(
   address: string,
   name: string,
   body: (connection: Connection) => Promise<T>,
+  signal = new AbortController().signal,
 ): Promise<T> {
-  const { signal } = new AbortController();
   const connection = openConnection(`${address.replace(/(?<!\/)\/+$/, '')}/${name}`, signal);
   try {
     return await body(connection);
@@ -54,32 +54,39 @@ export function fetchFile(
 }
 
 /** Sends a GET request, and returns the body as text with the headers; undefined if there is no such file. */
-function requestText(address: string, name: string) {
+function requestText(address: string, name: string, signal?: AbortSignal) {
   const request = { method: 'GET', allowsMissing: true } as const;
-  return withConnection(address, name, (connection) =>
-    connection.send(
-      () => request,
-      async ({ status, headers, body }) => {
-        const chunks: Buffer[] = [];
-        for await (const chunk of body as AsyncIterable<Buffer>) chunks.push(chunk);
-        return status < 300 ? { headers, text: Buffer.concat(chunks).toString() } : undefined;
-      },
-    ),
+  return withConnection(
+    address,
+    name,
+    (connection) =>
+      connection.send(
+        () => request,
+        async ({ status, headers, body }) => {
+          const chunks: Buffer[] = [];
+          for await (const chunk of body as AsyncIterable<Buffer>) chunks.push(chunk);
+          return status < 300 ? { headers, text: Buffer.concat(chunks).toString() } : undefined;
+        },
+      ),
+    signal,
   );
 }
 
 /** False also if the server refuses to say. @throws ERR_DATA */
-export function hasFile(address: string, name: string): Promise<boolean> {
+export function hasFile(address: string, name: string, signal?: AbortSignal): Promise<boolean> {
   const request = { method: 'GET', headers: { range: 'bytes=0-0' } } as const;
-  return sendRequest(address, name, request).then(
+  return sendRequest(address, name, { ...request, signal }).then(
     () => true,
     (thrown) => ignoreRefusal(thrown) ?? false,
   );
 }
 
 /** The text of a small file; undefined if it does not exist. @throws ERR_DATA */
-export const fetchText = async (address: string, name: string): Promise<string | undefined> =>
-  (await requestText(address, name))?.text;
+export const fetchText = async (
+  address: string,
+  name: string,
+  signal?: AbortSignal,
+): Promise<string | undefined> => (await requestText(address, name, signal))?.text;
 
 /** A text that changes when a small file is replaced, as far as the server reveals that. @throws ERR_DATA */
 export async function fetchVersion(address: string, name: string): Promise<string> {
@@ -88,9 +95,12 @@ export async function fetchVersion(address: string, name: string): Promise<strin
 }
 
 /** The relative paths of all files in the folder of a bucket; undefined if the server does not list them. @throws ERR_DATA */
-export async function listFiles(address: string): Promise<readonly string[] | undefined> {
+export async function listFiles(
+  address: string,
+  signal?: AbortSignal,
+): Promise<readonly string[] | undefined> {
   const { key: prefix } = splitAddress(`${address.replace(/(?<!\/)\/+$/, '')}/`);
-  const listing = withConnection(address, '*', (bucket) => listObjects(bucket, prefix));
+  const listing = withConnection(address, '*', (bucket) => listObjects(bucket, prefix), signal);
   return (await listing.catch(ignoreRefusal))?.map(({ key }) => key.slice(prefix.length));
 }
 
@@ -114,13 +124,23 @@ export function requireBucket(address: string): void {
   );
 }
 
+type Abortable = { readonly signal?: AbortSignal | undefined };
+
 /** Sends a request, and discards the response body. */
-const sendRequest = (address: string, name: string, request: HttpRequest): Promise<void> =>
-  withConnection(address, name, ({ send }) =>
-    send(
-      () => request,
-      ({ body }) => Promise.resolve(void body.resume()),
-    ),
+const sendRequest = (
+  address: string,
+  name: string,
+  { signal, ...request }: HttpRequest & Abortable,
+): Promise<void> =>
+  withConnection(
+    address,
+    name,
+    ({ send }) =>
+      send(
+        () => request,
+        ({ body }) => Promise.resolve(void body.resume()),
+      ),
+    signal,
   );
 
 /**
@@ -137,18 +157,24 @@ async function computeChecksumHeader(path: string): Promise<Readonly<Record<stri
 }
 
 /** Sends a file to the folder at `address`. @throws ERR_CONFIG */
-export async function sendFile(address: string, name: string, localPath: string): Promise<void> {
+export async function sendFile(
+  address: string,
+  name: string,
+  localPath: string,
+  { signal }: Abortable = {},
+): Promise<void> {
   const { size: bytes } = await stat(localPath);
   const headers = await computeChecksumHeader(localPath);
   await sendRequest(address, name, {
     method: 'PUT',
     headers,
     content: { place: localPath, bytes },
+    signal,
   });
 }
 
-export const removeFile = (address: string, name: string): Promise<void> =>
-  sendRequest(address, name, { method: 'DELETE' });
+export const removeFile = (address: string, name: string, signal?: AbortSignal): Promise<void> =>
+  sendRequest(address, name, { method: 'DELETE', signal });
 
 /** Asks the server for a copy. False if it does not confirm one: not every S3-compatible server can copy. */
 function copyOnServer(address: string, from: string, to: string): Promise<boolean> {

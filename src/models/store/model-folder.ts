@@ -2,7 +2,6 @@
 // run until the run ends.
 import { readdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { awaitUnlessAborted } from '../../base/abort.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import { dropSystemFiles } from '../../base/files/system-files.ts';
 import { SystemError } from '../../base/errors.ts';
@@ -194,7 +193,7 @@ export async function withReservedFolder<T>(
   // Buckets have no locks.
   if (isAddress(path)) {
     const { checkAddress } = await import('#node-lazy/models/store/remote-model');
-    await awaitUnlessAborted(checkAddress(path), signal);
+    await checkAddress(path, { signal });
     return save();
   }
   const { release } = await reserveFolder(path, { waitMs, signal });

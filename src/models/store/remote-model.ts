@@ -4,6 +4,7 @@ import { randomInt } from 'node:crypto';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { throwIfAborted } from '../../base/abort.ts';
 import { SystemError, toFault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { editText, msg, type Message } from '../../base/message.ts';
@@ -98,26 +99,29 @@ export async function withRemoteModel<T>(
 }
 
 /** Without permission to list, looks for the files that a model would replace. */
-async function listEntries(address: string): Promise<readonly string[]> {
-  const listed = await listFiles(address);
+async function listEntries(address: string, signal?: AbortSignal): Promise<readonly string[]> {
+  const listed = await listFiles(address, signal);
   // Some tools create an empty object for a folder.
   if (listed !== undefined) return listed.map((path) => path.split('/')[0]!).filter(Boolean);
-  for (const name of [cardName, weightsName]) if (await hasFile(address, name)) return [name];
+  for (const name of [cardName, weightsName])
+    if (await hasFile(address, name, signal)) return [name];
   return [];
 }
 
 /** @throws ERR_CONFIG unless the address is a folder in a bucket that is empty or has a saved model */
-export async function checkAddress(address: string, { isOwn }: Reservation = {}): Promise<void> {
+export async function checkAddress(address: string, { isOwn, signal }: Reservation): Promise<void> {
   const what = msg`--out ${redactAddress(address)}`;
   if (!isS3(address)) {
     const rule = msg`${what} must be a folder on this machine or in a bucket`;
     throw new SystemError('ERR_CONFIG', msg`${rule}\nfor example --out s3://bucket/model`);
   }
   requirePlainAddress(address, 'a model');
-  const readCard = async () => (await fetchText(address, cardName).catch(ignoreRefusal)) ?? '';
+  const readCard = async () =>
+    (await fetchText(address, cardName, signal).catch(ignoreRefusal)) ?? '';
   try {
-    await checkUsable(address, await listEntries(address), { isOwn, readCard });
+    await checkUsable(address, await listEntries(address, signal), { isOwn, readCard });
   } catch (cause) {
+    throwIfAborted(signal);
     throw new SystemError('ERR_CONFIG', toFault(cause).message, { cause });
   }
 }
@@ -149,8 +153,8 @@ export async function reserveAddress(
 }
 
 /** The files that the card at `address` names; none if it has no card of this library. @throws ERR_DATA */
-async function listCardFiles(address: string): Promise<readonly string[]> {
-  const text = await fetchText(address, cardName);
+async function listCardFiles(address: string, signal?: AbortSignal): Promise<readonly string[]> {
+  const text = await fetchText(address, cardName, signal);
   try {
     const { parts, modelHash } = parseCard(address, text ?? '').card;
     return parts?.map(({ file }) => file) ?? [pendingWeightsName(modelHash)];
@@ -159,13 +163,18 @@ async function listCardFiles(address: string): Promise<readonly string[]> {
   }
 }
 
+type Staging = Pick<Reservation, 'signal'> & {
+  readonly path: string;
+  readonly description: Message;
+};
+
 /**
  * A bucket folder as destination. Each file is written to the local file `path`, then uploaded, one at a time. `sent`
  * collects the names of the uploaded files.
  */
 export const bucketDestination = (
   address: string,
-  { path, description }: { readonly path: string; readonly description: Message },
+  { path, description, signal }: Staging,
   sent: string[] = [],
 ): WeightsDestination => ({
   async open() {
@@ -175,7 +184,7 @@ export const bucketDestination = (
       async finish(name) {
         await file.finish();
         sent.push(name);
-        await sendFile(address, name, path);
+        await sendFile(address, name, path, { signal });
       },
     };
   },
@@ -213,27 +222,42 @@ async function publishModel(address: string, model: LocalModel): Promise<string>
   throw new SystemError('ERR_CONFIG', msg`${rule}\ngive each run a folder of its own`);
 }
 
-/** Calls `save` with the bucket's folder, or with undefined on hosts without permission to write. @throws ERR_CONFIG */
+/** An aborted save tries this long to remove its files. */
+const cleanupMs = 2000;
+
+/**
+ * Calls `save` with the bucket's folder, or with undefined on hosts without permission to write. `signal` counts until the
+ * card is sent, since the server may apply an upload that was broken off. @throws ERR_CONFIG, ERR_ABORTED
+ */
 export async function withBucket<T>(
   address: string,
-  { rank }: Pick<HostGroup, 'rank'>,
+  { rank, signal }: Pick<HostGroup, 'rank'> & Pick<Reservation, 'signal'>,
   save: (destination: ModelDestination | undefined) => Promise<T>,
 ): Promise<T> {
   requirePlainAddress(address, 'a model');
   if (rank > 0 && !(await isWritable(address))) return save(undefined);
   const sent: string[] = [];
   // Without delete permission the old files stay, which is harmless.
-  const removeAllBut = (named: readonly string[], names: readonly string[]) => {
+  const removeAllBut = (
+    named: readonly string[],
+    names: readonly string[],
+    limit?: AbortSignal,
+  ) => {
     const old = [...new Set(names)].filter((name) => !named.includes(name));
-    return Promise.allSettled(old.map((name) => removeFile(address, name)));
+    return Promise.allSettled(old.map((name) => removeFile(address, name, limit)));
   };
   return withTempFolder(async (folder) => {
     // Each part in turn is staged in the file `weights` before its upload.
     const [weights, card] = [join(folder, weightsName), join(folder, cardName)];
     const destination: ModelDestination = {
-      ...bucketDestination(address, { path: weights, description: msg`--out ${address}` }, sent),
+      ...bucketDestination(
+        address,
+        { path: weights, description: msg`--out ${address}`, signal },
+        sent,
+      ),
       async complete(text, { modelHash, parts }) {
-        const before = await listCardFiles(address).catch(() => []);
+        const before = await listCardFiles(address, signal).catch(() => []);
+        throwIfAborted(signal);
         await writeFile(card, text);
         if (parts !== undefined) await sendFile(address, cardName, card);
         const named = parts?.map(({ file }) => file) ?? [
@@ -247,8 +271,9 @@ export async function withBucket<T>(
     } catch (thrown) {
       // A host that has lost a peer does not know whether rank 0 is about to name its files in the card.
       const mayBeNamed = rank > 0 && toFault(thrown).code === 'ERR_PEER_LOST';
-      const named = mayBeNamed ? sent : await listCardFiles(address).catch(() => sent);
-      await removeAllBut(named, sent);
+      const limit = signal?.aborted ? AbortSignal.timeout(cleanupMs) : undefined;
+      const named = mayBeNamed ? sent : await listCardFiles(address, limit).catch(() => sent);
+      await removeAllBut(named, sent, limit);
       throw thrown;
     }
   });

@@ -117,6 +117,21 @@ test('saves to a bucket take effect in the order of their calls', async () => {
   ).finally(() => server.close());
 });
 
+for (const method of ['GET']) {
+  test(`a save that waits for a bucket follows its signal (${method})`, async () => {
+    const [server, stop] = [await serveFiles(), new AbortController()];
+    const [older, newer] = await createVersions(kinds.model);
+    await withVariables(createBucketVariables(server.url), async () => {
+      await older!.save('s3://lake/out');
+      // This request is never answered.
+      server.fault = (request) =>
+        !stop.signal.aborted && request.method === method && !stop.abort();
+      const outcome = await readOutcome(newer!.save('s3://lake/out', { signal: stop.signal }));
+      assert.equal([outcome, await readPrediction('s3://lake/out')], ['ERR_ABORTED', 1]);
+    }).finally(() => server.close());
+  });
+}
+
 test('a training and the saves around it take effect in the order of their calls', () =>
   withFolder(async (folder) => {
     const [data, out] = [join(folder, 'rows.csv'), join(folder, 'out')];
