@@ -59,3 +59,7 @@ export type FromHost =
   | { readonly kind: 'event'; readonly event: JobEvent }
   | { readonly kind: 'done'; readonly done: JobDone }
   | { readonly kind: 'fault'; readonly fault: Fault };
+
+/** A preloaded module, such as a monitoring agent, may use the channel too. */
+export const isFromHost = (message: unknown): message is FromHost =>
+  typeof (message as Partial<FromHost> | null)?.kind === 'string';

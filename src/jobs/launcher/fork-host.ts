@@ -7,9 +7,16 @@ const isDebugging = process.execArgv.some((option) => option.startsWith('--inspe
 
 /**
  * Node options for a host process. The inspector address is unusable on purpose: otherwise a SIGUSR1 that arrives before
- * this library's handler is installed would open the debugger.
+ * this library's handler is installed would open the debugger. `--disable-sigusr1` is no substitute: it blocks the signal
+ * for good, so the handler would never run.
  */
 export const hostFlags: readonly string[] = isDebugging ? [] : ['--inspect-port=0.0.0.1:9229'];
+
+/** Under `node --watch`, this variable would make a child and its threads send messages about each file that they load. */
+export const createHostEnvironment = (): NodeJS.ProcessEnv => ({
+  ...process.env,
+  WATCH_REPORT_DEPENDENCIES: undefined,
+});
 
 /**
  * This process's Node options plus `hostFlags`. If they include --eval or --print, only `hostFlags` is returned: the
@@ -30,6 +37,7 @@ export function forkHost(hostEntry: URL, flags: readonly string[] = []): ChildPr
   const { fork } = process.getBuiltinModule('node:child_process');
   return fork(hostEntry, [], {
     execArgv: [...nodeOptions(), ...flags],
+    env: createHostEnvironment(),
     serialization: 'advanced',
     // stdin is inherited, since it may carry data. The host's output is piped, to keep stdout for results only.
     stdio: ['inherit', 'pipe', 'pipe', 'ipc'],

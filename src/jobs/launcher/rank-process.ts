@@ -5,7 +5,7 @@ import type { Fault } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { findLimitRemedy } from '../../base/system-limits.ts';
 import { defaultThreads } from '../../base/threads.ts';
-import type { FromHost, ToHost } from './channel.ts';
+import { isFromHost, type FromHost, type ToHost } from './channel.ts';
 import type { HostProcess } from './in-process-host.ts';
 import { OutputTail } from './exit-diagnosis.ts';
 import { watchOomKills } from './oom-kills.ts';
@@ -94,8 +94,9 @@ export function forkRank(host: HostProcess, listener: RankListener, name: string
     if (stream) forwardOutput(stream, tail, listener);
   const tempFolders = new TempFolders();
   host.on('message', (message) => {
-    tempFolders.onMessage(message as FromHost);
-    listener.message(message as FromHost);
+    if (!isFromHost(message)) return;
+    tempFolders.onMessage(message);
+    listener.message(message);
   });
   let ended = false;
   const end = (exit: Omit<RankEnd, 'outputTail'>) => {

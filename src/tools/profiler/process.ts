@@ -3,7 +3,7 @@
 import { fork } from 'node:child_process';
 import { fromFault, SystemError, type Fault } from '../../base/errors.ts';
 import { listRevectorizerFlags } from '../../base/revectorizer.ts';
-import { hostFlags } from '../../jobs/launcher/fork-host.ts';
+import { createHostEnvironment, hostFlags } from '../../jobs/launcher/fork-host.ts';
 import type { KernelName } from '../../engine/memory/signatures.ts';
 import type { KernelTimes } from './measure-kernels.ts';
 import type { CustomKernelProfile, CustomKernelTask } from './custom/measure.ts';
@@ -54,6 +54,7 @@ export function runInProfiler<T extends ProfilerTask>(
   const widensAll = task.kind === 'kernels' || task.kind === 'limits' || undefined;
   const child = fork(entry, [], {
     execArgv: [...hostFlags, ...listRevectorizerFlags(widensAll), '--no-liftoff'],
+    env: createHostEnvironment(),
     serialization: 'advanced',
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });

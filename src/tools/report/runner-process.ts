@@ -2,7 +2,7 @@
 // The other end is src/apps/cli/commands/report-runner.ts.
 import { fork, type ChildProcess } from 'node:child_process';
 import { fromFault, type Fault } from '../../base/errors.ts';
-import { hostFlags } from '../../jobs/launcher/fork-host.ts';
+import { createHostEnvironment, hostFlags } from '../../jobs/launcher/fork-host.ts';
 
 export type RunnerRequest = { readonly args: readonly string[] };
 export type RunnerResponse =
@@ -40,7 +40,7 @@ export class RunnerProcess {
       this.#end({ kind: 'fault', fault: { code: 'ERR_INTERNAL', message: why } });
     };
     const stdio = ['ignore', 'ignore', 'ignore', 'ipc'] as const;
-    const options = { execArgv: [...hostFlags], stdio: [...stdio] };
+    const options = { execArgv: [...hostFlags], env: createHostEnvironment(), stdio: [...stdio] };
     return fork(entry, [], { ...options, serialization: 'advanced' })
       .on('message', (response) => this.#end(response as RunnerResponse))
       .on('error', ({ message }) => lost(message))

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { attempt } from '../../../base/attempt.ts';
 import { limits } from '../../../base/limits.ts';
 import { listRevectorizerFlags, writeWideTilesSetting } from '../../../base/revectorizer.ts';
-import type { FromHost } from '../channel.ts';
+import { isFromHost } from '../channel.ts';
 import { hostFlags } from '../fork-host.ts';
 import { keepFolderFresh } from '../../../base/stale-folders.ts';
 import { TempFolders } from '../temp-folders.ts';
@@ -51,8 +51,9 @@ function startHost(
   });
   const tempFolders = new TempFolders();
   host.on('message', (message) => {
-    tempFolders.onMessage(message as FromHost);
-    send(message as FromHost);
+    if (!isFromHost(message)) return;
+    tempFolders.onMessage(message);
+    send(message);
   });
   host.on('exit', (code, signal) => {
     tempFolders.remove();
