@@ -10,6 +10,7 @@ const exceptions = Object.values({
   'dashes of another kind': ['base/message.ts', 'data/convert/mail.ts'],
   'the flags of other programs': [
     'base/package-files.ts',
+    'base/permission-model.ts',
     'base/platform-advice.ts',
     'base/revectorizer.ts',
     'data/probe/reject.ts',

@@ -10,6 +10,7 @@ import {
   type Message,
   type Wording,
 } from './message.ts';
+import { describeRefusal } from './permission-model.ts';
 
 /** The code of a `SystemError`. Codes never change between releases. */
 export type ErrorCode =
@@ -185,9 +186,24 @@ export function withLocation(message: Message, location: string): Message {
   return joinMessages([msg`${first} (${location})`, ...more], '\n');
 }
 
+/** ERR_CONFIG for a refusal of Node's permission model; undefined for any other error. */
+export function toPermissionError(cause: unknown): SystemError | undefined {
+  const message = describeRefusal(cause);
+  return message === undefined ? undefined : new SystemError('ERR_CONFIG', message, { cause });
+}
+
+/** Handles a rejection that is taken to mean that a file is missing. @throws as `toPermissionError` returns */
+export function rethrowRefusal(thrown: unknown): undefined {
+  const refusal = toPermissionError(thrown);
+  if (refusal !== undefined) throw refusal;
+  return undefined;
+}
+
 /** Turns any thrown value into a Fault. `fallback` is the code of values without one. */
 export function toFault(thrown: unknown, fallback: ErrorCode = 'ERR_INTERNAL'): Fault {
   if (!isError(thrown)) return { code: fallback, message: getMessage(thrown) };
+  const refusal = describeRefusal(thrown);
+  if (refusal !== undefined) return { code: 'ERR_CONFIG', message: refusal };
   const code = 'code' in thrown && isErrorCode(thrown.code) ? thrown.code : fallback;
   const { hosts, wantedBytes, threads }: ErrorDetails = thrown instanceof SystemError ? thrown : {};
   const details = {

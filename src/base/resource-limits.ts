@@ -82,9 +82,16 @@ export function readResourceLimits(read: ReadFile): ResourceLimits {
 
 let cachedLimits: ResourceLimits | undefined;
 
+/** Node's permission model hides the files of the cgroup, but Node itself still reads them. It also counts the cores. */
+function addHiddenLimit(found: ResourceLimits): ResourceLimits {
+  const bytes = 'permission' in process ? process.constrainedMemory() : 0;
+  if (bytes === 0 || found.memoryGroups.length > 0) return found;
+  return { ...found, memoryGroups: [{ folder: '', bytes }] };
+}
+
 /** Limits of this process, read once. */
 export function getResourceLimits(): ResourceLimits {
-  cachedLimits ??= readResourceLimits(readSystemFile);
+  cachedLimits ??= addHiddenLimit(readResourceLimits(readSystemFile));
   return cachedLimits;
 }
 

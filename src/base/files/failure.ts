@@ -1,7 +1,7 @@
 // Explains why a file cannot be written, with accurate advice.
 import { advice } from '../platform-advice.ts';
 import { isError } from '../built-ins.ts';
-import { SystemError, type ErrorCode } from '../errors.ts';
+import { SystemError, toPermissionError, type ErrorCode } from '../errors.ts';
 import { msg, type Message } from '../message.ts';
 
 /** `next` is advice that comes before "name another place". */
@@ -37,6 +37,8 @@ export function toWriteError(
   elsewhere = 'choose another location',
 ): SystemError {
   if (cause instanceof SystemError) return cause;
+  const refusal = toPermissionError(cause);
+  if (refusal !== undefined) return refusal;
   const error: NodeJS.ErrnoException = isError(cause) ? cause : new Error(String(cause));
   const [code, why, next] = reasons[error.code ?? ''] ?? ['ERR_CONFIG', error.message];
   const remedy = next === undefined ? elsewhere : `${next} ${elsewhere}`;

@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { onAbort } from '../../base/abort.ts';
 import { isError } from '../../base/built-ins.ts';
-import { SystemError } from '../../base/errors.ts';
+import { SystemError, toPermissionError } from '../../base/errors.ts';
 import { redactAddress } from '../../base/files/address.ts';
 import { limits } from '../../base/limits.ts';
 import { abortedError } from '../parse/stream.ts';
@@ -79,10 +79,10 @@ async function readShortBody(body: IncomingMessage): Promise<string> {
 const readErrorCode = async (body: IncomingMessage): Promise<string> =>
   /<Code>(\w{1,100})<\/Code>/.exec(await readShortBody(body))?.[1] ?? '';
 
-/** Returns an error that may be retried. @throws ERR_ABORTED if aborted; rethrows a `SystemError`, which is final */
+/** Returns an error that may be retried. @throws ERR_ABORTED if aborted; rethrows a `SystemError` or a refusal of Node, which are final */
 function toRetryableError(thrown: unknown, signal: AbortSignal): Error {
   if (signal.aborted) throw abortedError();
-  const error = isError(thrown) ? thrown : new Error(String(thrown));
+  const error = toPermissionError(thrown) ?? (isError(thrown) ? thrown : new Error(String(thrown)));
   if (error instanceof SystemError) throw error;
   return error;
 }

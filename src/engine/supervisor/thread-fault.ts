@@ -29,6 +29,7 @@ export function toThreadFault(error: unknown, name: string, clock: number): Faul
   const { message } = toFault(error);
   const code = (error as { code?: string } | null)?.code;
   if (isStartFailure(error)) return toStartFault(message, name);
+  if (code === 'ERR_ACCESS_DENIED') return toFault(error, 'ERR_PROGRAM');
   const memory = code === 'ERR_WORKER_OUT_OF_MEMORY';
   const remedy = memory ? ': use fewer threads or less data in JavaScript objects' : '';
   return {

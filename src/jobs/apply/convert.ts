@@ -1,6 +1,6 @@
 // The convert job: exports a saved model for other programs, or imports one of theirs.
 import { stat } from 'node:fs/promises';
-import { fromFault, SystemError } from '../../base/errors.ts';
+import { fromFault, rethrowRefusal, SystemError } from '../../base/errors.ts';
 import { isAddress } from '../../base/files/address.ts';
 import { exportModel } from '../../models/interop/export.ts';
 import { importModel } from '../../models/interop/import.ts';
@@ -43,7 +43,7 @@ export function convertJob(
   return withHost({ threads: 1, makeHost }, async (host) => {
     const { arena } = host;
     const isRemote = isAddress(job.from);
-    const stats = await stat(job.from).catch(() => undefined);
+    const stats = isRemote ? undefined : await stat(job.from).catch(rethrowRefusal);
     if (stats === undefined && !isRemote) {
       const rule = `${job.from} must be a saved model folder, or an ONNX, XGBoost or LightGBM model`;
       throw new SystemError('ERR_CONFIG', `${rule}; it does not exist`);
