@@ -8,8 +8,12 @@ import * as library from '../../src/index.ts';
 import { createInputs, type Form, type Inputs } from './async-inputs.ts';
 import { packageFolder } from './command.ts';
 
-type Options = { readonly signal?: AbortSignal };
-type Start = (options: Options) => Promise<unknown>;
+type Options = library.AbortOptions;
+
+/** Makes the call itself: `call` with these arguments, or with others in their place. */
+export type Caller = (call: (...args: unknown[]) => unknown, args: readonly unknown[]) => unknown;
+
+export type Start = (options: Options, caller?: Caller) => Promise<unknown>;
 
 export type AsyncCall = {
   readonly name: string;
@@ -37,12 +41,19 @@ const methodNames = listAsyncNames('- `');
 const listMethods = (owner: object) => [...methodNames].filter((name) => name in owner);
 const exported = library as unknown as Readonly<Record<string, new (options?: object) => object>>;
 
-async function invoke(owner: object, name: string, args: readonly unknown[]): Promise<object> {
-  const method = Reflect.get(owner, name) as (...args: unknown[]) => Promise<object>;
-  const result = await method.call(owner, ...args);
-  if (result && Symbol.asyncIterator in Object(result))
-    for await (const _ of result as AsyncIterable<unknown>);
-  return result;
+/** Resolves to the result of a method; of a generator, to its first item, once it has ended. */
+async function invoke(
+  owner: object,
+  name: string,
+  args: readonly unknown[],
+  caller: Caller = (call, own) => call(...own),
+): Promise<object> {
+  const method = Reflect.get(owner, name) as (...args: unknown[]) => unknown;
+  const result = (await caller(method.bind(owner), args)) as object;
+  if (!(Symbol.asyncIterator in Object(result))) return result;
+  let first: object | undefined;
+  for await (const item of result as AsyncIterable<object>) first ??= item;
+  return first!;
 }
 
 type Subject = {
@@ -268,8 +279,8 @@ function listMethodCalls({
       const [owner, [X, y]] = [await getOwner(), await inputs.forms[form]()];
       const args = await listArguments(method, { ...context, inputs, owner, X, y });
       const required = method === 'radiusNeighbors' && { radius: 0.05 };
-      return (options) =>
-        invoke(owner, method, [...args, required ? { ...required, ...options } : options]);
+      return (options, caller) =>
+        invoke(owner, method, [...args, required ? { ...required, ...options } : options], caller);
     },
   }));
 }
@@ -618,8 +629,13 @@ export async function listAsyncCalls(folder: string) {
       async prepare(rows: number): Promise<Start> {
         const all = await getCases(rows)[name]![index]![1]();
         const [owner, ...args] = name in library ? [library, ...all] : all;
-        return (options) =>
-          invoke(owner as object, name, args.with(-1, { ...(args.at(-1) as object), ...options }));
+        return (options, caller) =>
+          invoke(
+            owner as object,
+            name,
+            args.with(-1, { ...(args.at(-1) as object), ...options }),
+            caller,
+          );
       },
     })),
   );

@@ -70,6 +70,7 @@ import { isPromise } from '../../base/built-ins.ts';
 import { declareCalls } from './calls/declare-calls.ts';
 import { metadataKeys } from './inputs/roles.ts';
 import { runCall } from './calls/life-cycle.ts';
+import { estimateDataBytes, measureFileBytes } from './hosts/data-size.ts';
 
 /** Options of `run`. */
 export type RunOptions = Omit<FitOptions, 'checkpoint' | 'settings'> & {
@@ -132,6 +133,10 @@ function withProgramHost<T>(
 ): Promise<T> {
   const hostOptions = {
     ...options,
+    dataBytes:
+      typeof input.data === 'string'
+        ? measureFileBytes([input.data])
+        : estimateDataBytes(input.data),
     isCustomProgram: !here,
     ...(here && { threads: 1 }),
   };

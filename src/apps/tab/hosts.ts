@@ -44,6 +44,7 @@ function discardHost({ arena }: JobHost): void {
 
 export const sharedHostPool: HostPool = {
   rowsMax: 50_000,
+  reserve: (create) => create(),
   async take(exits, _, signal) {
     await queue.take(1, signal);
     jobCount += 1;

@@ -3,6 +3,7 @@
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import { viewArenaRange } from '../../engine/memory/arena.ts';
 import type { Host } from '../../engine/supervisor/host.ts';
+import { isLimitError } from '../../base/limit-error.ts';
 import { limits } from '../../base/limits.ts';
 import type { Session } from '../../models/core/model.ts';
 import { planLanes, reportDivergence } from '../../models/search/tune.ts';
@@ -37,17 +38,32 @@ export function openLanes(session: Session, request: LaneRequest): Lanes {
   }
   const { lanes, threadsPerLane } = planLanes(threads, trials, length);
   const hosts = new Map<number, Host>();
+  let isRefused = false;
   const openHost = (lane: number) => {
-    const host = startLaneHost(job, loaded, { threads: threadsPerLane, variant });
-    hosts.set(lane, host);
-    return host;
+    try {
+      const host = startLaneHost(job, loaded, { threads: threadsPerLane, variant });
+      hosts.set(lane, host);
+      return host;
+    } catch (thrown) {
+      if (!isLimitError(thrown)) throw thrown;
+      isRefused = true;
+      return undefined;
+    }
+  };
+  // Lanes that get no memory take turns on the session's host.
+  let last: Promise<unknown> | undefined;
+  const runOnOwnHost = <T>(trial: (own: Session) => Promise<T>): Promise<T> => {
+    const run = () => trial(lanes > 1 ? { ...session, byWork: true } : session);
+    const result = last ? last.then(run, run) : run();
+    last = result;
+    return result;
   };
   return {
     count: lanes,
     run(lane, trial) {
-      if (lane === 0 && startsOnOwnHost)
-        return trial(lanes > 1 ? { ...session, byWork: true } : session);
-      const host = hosts.get(lane) ?? openHost(lane);
+      if (lane === 0 && startsOnOwnHost) return runOnOwnHost(trial);
+      const host = hosts.get(lane) ?? (isRefused ? undefined : openHost(lane));
+      if (host === undefined) return runOnOwnHost(trial);
       return trial({ ...session, host, world: host.world }).catch(async (error: unknown) => {
         // A failed run leaves its host unusable.
         hosts.delete(lane);

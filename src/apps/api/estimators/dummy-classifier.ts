@@ -27,10 +27,11 @@ import type { ClassificationScores } from '../metrics/scores.ts';
 import { declareNoOptions, rejectUnknownOptions } from '../options/resolve-options.ts';
 import type { BuiltInEstimator } from './estimator-class.ts';
 import { definePlainEstimator } from './plain-estimator.ts';
-import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 import { captureLabels, captureRowOptions } from '../inputs/capture-input.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
 
 const strategies = ['prior', 'most_frequent', 'constant', 'stratified', 'uniform'] as const;
 
@@ -220,7 +221,12 @@ export class DummyClassifierModel {
   }
 }
 
-declareAbortable(DummyClassifierModel, ['predict', 'predictProba', 'predictLogProba']);
+declareCalls(DummyClassifierModel, {
+  predict: {},
+  predictProba: {},
+  predictLogProba: {},
+  score: true,
+});
 declareNoOptions(DummyClassifierModel, ['predictOne', 'predictProbaOne']);
 
 export interface DummyClassifierModel extends FittedModel {}

@@ -56,7 +56,7 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
       const roles = resolveMetadata(weights);
       const input = { ...captureInput({ X, y }, options), roles };
       const series = { classes, isIncremental: true };
-      return addBatch(batches, async (warmStart = options.warmStart, batch) => {
+      return addBatch(batches, options, async (warmStart = options.warmStart, batch) => {
         const own = { ...batchOptions!(options as never, batch), ...series, warmStart };
         return open(await fitRows(model, own as ClassFitOptions, input, labels));
       });
@@ -86,7 +86,8 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
         check(call, { sampleWeight: true });
         const roles = resolveMetadata(call);
         checkTargets(X, targets);
-        const fitted = await fitRows(model, options, { X, targets, roles }, labels);
+        const own = Array.isArray(targets) ? [...(targets as readonly string[])] : targets;
+        const fitted = await fitRows(model, options, { X, targets: own, roles }, labels);
         return new TargetsModel(fitted, open, options);
       },
     };
@@ -150,7 +151,7 @@ export const defineUnsupervised = <Instance extends UnsupervisedEstimator<FitOpt
       }
       function partialFit(X: AnyData) {
         const input = captureInput({ X }, options);
-        return addBatch(batches, async (warmStart = options.warmStart, batch) => {
+        return addBatch(batches, options, async (warmStart = options.warmStart, batch) => {
           const own = { ...spec.batchOptions!(options, batch), isIncremental: true, warmStart };
           return new Model(await fitRows(model, own as ClassFitOptions, input, 'none'), options);
         });

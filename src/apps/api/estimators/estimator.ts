@@ -24,10 +24,11 @@ import { checkpointKeys, type CheckpointOptions } from '../options/checkpoint.ts
 import { formatForLibrary } from '../options/option-names.ts';
 import type { TableOptions } from '../../../data/load/sample-options.ts';
 import { emitWarning } from '../options/emit-warning.ts';
-import { toOptionKeys, type OptionKeys } from '../options/resolve-options.ts';
+import { copyOptions, toOptionKeys, type OptionKeys } from '../options/resolve-options.ts';
 import { withExitStack, type ExitStack } from '../../../base/exit-stack.ts';
 import type { WarningHandler } from '../calls/warning-types.ts';
 import { whenReady } from '../hosts/core-queue.ts';
+import { estimateDataBytes } from '../hosts/data-size.ts';
 
 /** The common part of all fitted and loaded models. */
 type FittedModel = { readonly summary: object; save(directory: string): Promise<void> };
@@ -123,7 +124,15 @@ export const listWarnings = (session: Session): readonly string[] => [
   ...(warningsBySession.get(session.warn) ?? []),
 ];
 
-type HostOptions = FitOptions & { readonly isCustomProgram?: boolean; readonly isInline?: boolean };
+type HostOptions = FitOptions & {
+  readonly isCustomProgram?: boolean;
+  readonly isInline?: boolean;
+  readonly dataBytes?: number | undefined;
+};
+
+/** The options of a job on `data`, whose size decides whether it may overtake others. */
+export const addDataSize = (options: HostOptions, data: unknown): HostOptions =>
+  copyOptions(options, { ...options, dataBytes: estimateDataBytes(data) });
 
 /** The threads of a job's host. @throws ERR_CONFIG for an invalid number */
 export function countJobThreads({ isInline, threads, memory, signal }: HostOptions): number {
@@ -141,6 +150,7 @@ export function takeSession(
   const hostRequest = {
     job,
     threads: countJobThreads(options),
+    dataBytes: options.dataBytes,
     share: findThreadShare(options.signal),
     reproducible: consistency === 'bsp',
     isCustomProgram,

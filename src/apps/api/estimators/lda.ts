@@ -11,6 +11,7 @@ import { listSavedTopics, type TopicFacts } from '../../../models/topics/lda/sav
 import type { Session, TrainedModel } from '../../../models/core/model.ts';
 import { createEstimatorClass, type BuiltInEstimator } from './estimator-class.ts';
 import {
+  addDataSize,
   takeSession,
   resolveModelOptions,
   predictionOptions,
@@ -44,10 +45,11 @@ import type { FixedOptions } from '../options/fixed-options.ts';
 import { findEarlierReading } from '#node/jobs/resolve/earlier-reading';
 import { inheritOptions } from '../options/inherit.ts';
 import { applyReplay } from '../options/replay.ts';
-import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
+import { addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
 import { withExitStack } from '../../../base/exit-stack.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
 
 /** Options of `LatentDirichletAllocation`. */
 export type LatentDirichletAllocationOptions = Omit<CommonOptions, 'table' | 'tol'> &
@@ -191,8 +193,7 @@ export class TopicModel {
 
 export interface TopicModel extends BaseModel {}
 addBaseMembers(TopicModel);
-declareAbortable(TopicModel, ['transform', 'perplexity']);
-declareAbortable(TopicModel, ['score'], { groups: true, time: true });
+declareCalls(TopicModel, { transform: {}, perplexity: {}, score: { groups: true, time: true } });
 
 /** @throws ERR_CONFIG for documents that are neither strings nor word counts, ERR_DATA for texts without words */
 async function fitLda(
@@ -207,7 +208,7 @@ async function fitLda(
   const keepsRawWords = earlier ? earlier.keepsRawWords : undefined;
   const words = { stopWords, minDf, maxDf, minLength, phrases, keepsRawWords };
   return withExitStack(async (exits) => {
-    const session = await takeSession(exits, 'fit', fit);
+    const session = await takeSession(exits, 'fit', addDataSize(fit, texts));
     const saved = findWarmStart(fit, lda.name);
     const batch = saved && { like: extractPreprocessing('corpus', saved), extend: true };
     const data = await loadTexts(session.host, texts, {

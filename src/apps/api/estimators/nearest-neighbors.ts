@@ -193,6 +193,11 @@ export class NearestNeighborsModel {
   get nSamplesFit(): number {
     return this.#facts.rows;
   }
+
+  /** For `await using`: frees the WebAssembly memory in which an approximate model searches for single rows. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return Promise.resolve(this.#queries.close());
+  }
 }
 
 export interface NearestNeighborsModel extends FittedModel {}

@@ -7,6 +7,7 @@ import { indexLabels, type ClassLabel } from '../inputs/labels.ts';
 import type { LoadedInput } from '../inputs/input-data.ts';
 import type { FitOptions } from './estimator.ts';
 import { createClassFinder } from '../../../data/cells/answers.ts';
+import { createTurns, type TakeTurn } from '../calls/turns.ts';
 
 /** A network takes one pass over a batch. There is no end of the training for a schedule to aim at. */
 export const trainOneEpoch = (options: FitOptions, batch: number) => ({
@@ -20,21 +21,23 @@ export const trainOneEpoch = (options: FitOptions, batch: number) => ({
 });
 
 /** What an estimator keeps between its calls, also when its options change. */
-export type Batches = { count: number; latest?: Promise<object | undefined> };
+export type Batches = { count: number; latest?: object; takeTurn?: TakeTurn };
 
-/** Fits a batch after the earlier ones, even if the caller has not awaited them. One that fails is left out. */
+/**
+ * Fits a batch after the earlier ones, even if the caller has not awaited them. One that fails is left out.
+ * @throws ERR_ABORTED as soon as `signal` fires
+ */
 export function addBatch<Model extends object>(
   batches: Batches,
+  { signal }: FitOptions,
   fit: (previous: object | undefined, batch: number) => Promise<Model>,
 ): Promise<Model> {
-  const previous = batches.latest ?? Promise.resolve(undefined);
-  const model = previous.then(async (before) => {
-    const fitted = await fit(before, batches.count);
+  return (batches.takeTurn ??= createTurns())(async () => {
+    const fitted = await fit(batches.latest, batches.count);
+    batches.latest = fitted;
     batches.count += 1;
     return fitted;
-  });
-  batches.latest = model.catch(() => previous);
-  return model;
+  }, signal);
 }
 
 /** Finds each of `labels` among the `declared` classes. @throws ERR_CONFIG if one is absent */

@@ -120,6 +120,11 @@ export class UMAPModel {
       readonly neighbourRecall: number;
     };
   }
+
+  /** For `await using`: frees the WebAssembly memory in which an approximate model searches for single rows. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return Promise.resolve(this.#queries.close());
+  }
 }
 
 export interface UMAPModel extends FittedModel {}

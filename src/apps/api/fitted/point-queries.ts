@@ -87,6 +87,14 @@ export class PointQueries {
     return this.#find;
   }
 
+  /** Gives up the graph's memory. The model keeps its points, and a later query moves them again. */
+  close(): void {
+    if (this.#find === undefined || this.#facts.hnsw === undefined) return;
+    this.#find = undefined;
+    for (const tensor of this.#predictor.fitted.tensors)
+      if (tensor.values.byteOffset > 0) Object.assign(tensor, { values: tensor.values.slice() });
+  }
+
   findOne(row: ArrayLike<number>, query: CheckedQuery): NearestPoints {
     const find = this.#find ?? runToCompletion(this.#openFinder());
     return find(row, { ...resolveGoal(this.#facts, query), allows: query.allows });

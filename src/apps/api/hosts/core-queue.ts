@@ -14,6 +14,8 @@ export type CoreQueue = {
    * @throws ERR_ABORTED if `signal` fires while the job waits
    */
   take(threads: number, signal: AbortSignal): Promise<void> | undefined;
+  /** Takes the cores if the job may start at once. */
+  tryTake(threads: number): boolean;
   /** Releases the cores that were acquired for `threads` threads. */
   end(threads: number): void;
   isBusy(): boolean;
@@ -40,11 +42,14 @@ export function createCoreQueue(cores: number): CoreQueue {
     if (busy === 0) for (const notify of drainListeners.splice(0)) notify();
   };
 
+  const tryTake = (threads: number) => waiting.length === 0 && tryAcquire(threads);
+
   return {
+    tryTake,
     take(threads, signal) {
       const aborted = () => new SystemError('ERR_ABORTED', 'the run was aborted');
       if (signal.aborted) return Promise.reject(aborted());
-      if (waiting.length === 0 && tryAcquire(threads)) return undefined;
+      if (tryTake(threads)) return undefined;
       return new Promise<void>((resolve, reject) => {
         const waiter = {
           threads,

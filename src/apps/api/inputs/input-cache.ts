@@ -4,7 +4,7 @@ import { limits } from '../../../base/limits.ts';
 import type { Preprocessing } from '../../../data/preprocessing.ts';
 import { copyArenaRange, viewArenaRange, type ArenaRange } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../../models/core/model.ts';
-import { countJobThreads, takeSession } from '../estimators/estimator.ts';
+import { addDataSize, countJobThreads, takeSession } from '../estimators/estimator.ts';
 import {
   loadInput,
   openInput,
@@ -97,6 +97,7 @@ function takeSnapshot(
 
 /** `openInput`, which loads registered rows only once. */
 export const openCachedInput: typeof openInput = async (exits, call, input, inputOptions) => {
+  call = { ...call, options: addDataSize(call.options, input.X) };
   const cache = cachesByRows.get(input.X);
   const isPlain = inputOptions.check === undefined && input.targets === undefined;
   if (cache === undefined || !isPlain || (input.y !== undefined && input.y !== cache.y)) {

@@ -32,8 +32,6 @@ export type NestedKeys<Options, Name extends keyof Options> = OptionKeys<
   Extract<Options[Name], object>
 >;
 
-export { warn as warnOnce } from '../calls/warnings.ts';
-
 /** False for lists, such as labels. */
 export const isOptionsObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !(Symbol.iterator in value || 0 in value);

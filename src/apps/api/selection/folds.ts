@@ -10,7 +10,7 @@ import { DummyClassifier } from '../estimators/dummy-classifier.ts';
 import { estimatorInfos, findNamedPositive } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { createMissingTest } from '../inputs/labels.ts';
-import { warnOnce, type OptionKeys } from '../options/resolve-options.ts';
+import { type OptionKeys } from '../options/resolve-options.ts';
 import type { RowValues, MetadataOptions } from '../inputs/row-values.ts';
 import { metadataKeys } from '../inputs/roles.ts';
 import { isRows } from '../inputs/rows.ts';
@@ -44,6 +44,7 @@ import { dealCases } from '../../../models/core/holdout/divide-counts.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { findIndices } from '../../../base/lists.ts';
 import { groupAggregates } from '../../../models/splits/copies.ts';
+import { warn } from '../calls/warnings.ts';
 
 /** An estimator that can be cross-validated and tuned: a class of the library except `MatrixFactorization`, a pipeline, or your own object. */
 export type Estimator<Params, Fitted extends Evaluated> = {
@@ -115,7 +116,7 @@ function fitSingleClass(X: Data, y: Target, labels: LabelValues, { train }: Spli
   if (only === undefined || others.length > 0 || listClasses(Array.from(labels)).size < 2)
     return undefined;
   const rule = `a fold has only the class "${only}" to train on, so its model always predicts that`;
-  warnOnce(`${rule}: use stratified folds, or add rows of the other classes`, 'SINGLE_CLASS');
+  warn(`${rule}: use stratified folds, or add rows of the other classes`, 'SINGLE_CLASS');
   // The other rows only name their classes.
   const sampleWeight = new Float64Array(labels.length);
   for (const row of train) sampleWeight[row] = 1;
@@ -133,7 +134,7 @@ function warnOfFuture(splits: readonly Split[], times: Float64Array): void {
     train.reduce((last, row) => Math.max(last, times[row]!), -Infinity) >
     holdout.reduce((first, row) => Math.min(first, times[row]!), Infinity);
   if (splits.some(isLeaking))
-    warnOnce('cv ignores time, and trains on later rows: use a number of folds', 'UNUSED_OPTION');
+    warn('cv ignores time, and trains on later rows: use a number of folds', 'UNUSED_OPTION');
 }
 
 type Side = 'train' | 'holdout';

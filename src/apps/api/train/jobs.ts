@@ -30,6 +30,7 @@ import { readAbortOptions, addSignal, type AbortOptions } from '../options/abort
 import { toPath } from '../options/paths.ts';
 import { withExitStack, type ExitStack } from '../../../base/exit-stack.ts';
 import { runCall, runMethod } from '../calls/life-cycle.ts';
+import { measureFileBytes } from '../hosts/data-size.ts';
 
 type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
 
@@ -64,6 +65,7 @@ async function trainOnThreads(request: TrainCallOptions, { job, hooks }: Run): P
   const { threads, consistency } = job;
   const hostRequest = {
     threads,
+    dataBytes: measureFileBytes(job.data),
     reproducible: consistency === 'bsp',
     isCustomProgram: importsUserCode(job),
   };

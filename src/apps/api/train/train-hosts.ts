@@ -1,6 +1,8 @@
 // `train({ hosts })`: runs a job on several hosts with the launcher of `perpetuum launch`. The process's signals and
 // terminal stay with the caller.
 import { hostname } from 'node:os';
+import { serialize } from 'node:v8';
+import { attempt } from '../../../base/attempt.ts';
 import { configError, fromFault, SystemError, type Fault } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { requirePackageFile } from '../../../base/package-files.ts';
@@ -53,6 +55,13 @@ const listenToSignal =
     };
   };
 
+/** The job is sent from an event handler, where a failure would end the process. @throws ERR_CONFIG */
+function checkSendable(job: TrainJob): void {
+  for (const [name, value] of Object.entries(job))
+    if (attempt(() => serialize(value)) === undefined)
+      throw configError(`${name} must be plain data, which can be sent to other hosts`, value);
+}
+
 type Launch = {
   readonly plan: LaunchPlan;
   readonly job: TrainJob;
@@ -72,6 +81,7 @@ export async function trainOnHosts(
     const remedy = 'export it from a module, and pass the path of that module';
     throw new SystemError('ERR_CONFIG', `a function cannot be sent to other hosts: ${remedy}`);
   }
+  checkSendable(job);
   checkElasticJob(plan, job);
   const hostEntry = requirePackageFile('./host-actor.cjs');
   const secretFile = secret === undefined ? undefined : readSecret(secret);

@@ -24,7 +24,9 @@ import {
   requireDimensions,
   type CapturedVectors,
 } from './inputs.ts';
-import { createTurns } from './turns.ts';
+import { createTurns } from '../calls/turns.ts';
+import { reportGarbage } from '../../../base/free.ts';
+import { sharedHostPool } from '../hosts/shared-hosts.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -55,6 +57,16 @@ export class SharedIndex {
     [this.settings, this.vectors] = [settings, vectors];
   }
 
+  /** Drops the vectors when the calls before it have settled. */
+  dispose(): Promise<void> {
+    return this.#takeCallTurn(() =>
+      this.#takeGraphTurn(() => {
+        reportGarbage(this.vectors?.storage.memory.buffer.byteLength ?? 0);
+        this.vectors = undefined;
+      }),
+    );
+  }
+
   search(query: Query, { signal }: Call) {
     return this.#takeGraphTurn(async () => {
       const { vectors } = this;
@@ -75,7 +87,8 @@ export class SharedIndex {
       const [{ dimensions, ids }, { signal }] = [captured, call];
       if (ids.length === 0) return;
       if (this.vectors === undefined) await findPackageFiles();
-      const vectors = this.vectors ?? new Vectors(new Storage(this.settings, dimensions));
+      const create = () => new Vectors(new Storage(this.settings, dimensions));
+      const vectors = this.vectors ?? (await sharedHostPool.reserve(create, signal));
       requireDimensions(ids[0], dimensions, vectors.storage.dimensions);
       const blocks = await runCooperatively(shuffleVectors(captured), signal);
       await this.#reserve(vectors, blocks, signal);

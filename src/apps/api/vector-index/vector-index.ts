@@ -3,7 +3,12 @@
 //     const index = new VectorIndex({ metric: 'cosine' });
 //     await index.upsert('doc-17', vector);
 //     const hits = await index.search(query, { k: 10 });
-import { applyWording, configError, formatExcerpt } from '../../../base/errors.ts';
+import {
+  applyWording,
+  configError,
+  formatExcerpt,
+  throwConfigError,
+} from '../../../base/errors.ts';
 import { runCooperatively, startSlice } from '../../../base/run-cooperatively.ts';
 import { checkThreads } from '../../../base/threads.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
@@ -23,6 +28,7 @@ import { checkExtraArguments, resolveOptions } from '../options/resolve-options.
 import { areMany, captureQuery, captureVectors, readIds } from './inputs.ts';
 import { SharedIndex } from './shared-index.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
+import { sharedHostPool } from '../hosts/shared-hosts.ts';
 
 /** Options of `VectorIndex`. */
 export type VectorIndexOptions = {
@@ -96,6 +102,7 @@ const restoredIndexes = new WeakMap<VectorIndexOptions, SharedIndex>();
 export class VectorIndex<Key extends Id = string> {
   readonly #index: SharedIndex;
   readonly #threads: number | undefined;
+  #isDisposed = false;
 
   /** @throws ERR_CONFIG for an unknown option or an invalid value */
   constructor(options?: VectorIndexOptions);
@@ -109,14 +116,22 @@ export class VectorIndex<Key extends Id = string> {
     this.#threads = readThreads(threads);
   }
 
+  /** An index that went on as an empty one could replace its saved copy. */
+  get #open(): SharedIndex {
+    if (!this.#isDisposed) return this.#index;
+    return throwConfigError(
+      'this index was disposed of: use it only in the block of its await using',
+    );
+  }
+
   /** The number of ids. */
   get size(): number {
-    return this.#index.vectors?.slots.size ?? 0;
+    return this.#open.vectors?.slots.size ?? 0;
   }
 
   /** The length of the vectors, which the first one fixes. Undefined until then. */
   get dimensions(): number | undefined {
-    return this.#index.vectors?.storage.dimensions;
+    return this.#open.vectors?.storage.dimensions;
   }
 
   /** The metric and the options of the graph, with their defaults. */
@@ -126,17 +141,17 @@ export class VectorIndex<Key extends Id = string> {
 
   /** True if the index has this id. The number 1 and the string `'1'` are different ids. */
   has(id: Key): boolean {
-    return this.#index.vectors?.slots.has(id) ?? false;
+    return this.#open.vectors?.slots.has(id) ?? false;
   }
 
   /** A copy of an id's vector, as it was given but in 32-bit floats. Undefined for an unknown id. */
   get(id: Key): Float32Array | undefined {
-    return this.#index.vectors?.get(id);
+    return this.#open.vectors?.get(id);
   }
 
   /** A list of all ids, in no particular order. */
   keys(): Key[] {
-    return [...(this.#index.vectors?.slots.keys() ?? [])] as Key[];
+    return [...(this.#open.vectors?.slots.keys() ?? [])] as Key[];
   }
 
   /**
@@ -154,9 +169,9 @@ export class VectorIndex<Key extends Id = string> {
     const { signal } = readAbortOptions('upsert', extra, { threads: true });
     const threads = readThreads((extra[0] as UpsertOptions | undefined)?.threads) ?? this.#threads;
     startSlice();
-    const target = { metric: this.#index.settings.metric, dimensions: this.dimensions };
+    const target = { metric: this.#open.settings.metric, dimensions: this.dimensions };
     const captured = captureVectors(readIds(ids), areMany(ids) ? vectors : [vectors], target);
-    return this.#index.upsert(captured, { signal, threads });
+    return this.#open.upsert(captured, { signal, threads });
   }
 
   /** Removes an id and its vector. Resolves to false if the index did not have it. */
@@ -165,7 +180,7 @@ export class VectorIndex<Key extends Id = string> {
   delete(ids: Iterable<Key>, options?: AbortOptions): Promise<number>;
   async delete(ids: unknown, ...extra: unknown[]): Promise<boolean | number> {
     const call = readAbortOptions('delete', extra);
-    const count = await this.#index.delete(readIds(ids), call);
+    const count = await this.#open.delete(readIds(ids), call);
     return areMany(ids) ? count : count > 0;
   }
 
@@ -198,7 +213,7 @@ export class VectorIndex<Key extends Id = string> {
     const allows = filter ? refusePromises(filter) : undefined;
     const { values, norms } = captureQuery(query, settings.metric);
     const request = { values, norms, k: goal.k, efSearch: goal.efSearch, allows };
-    return this.#index.search(request, { signal: signal ?? undefined });
+    return this.#open.search(request, { signal: signal ?? undefined });
   }
 
   /**
@@ -208,7 +223,13 @@ export class VectorIndex<Key extends Id = string> {
   save(directory: string | URL, options?: AbortOptions): Promise<void>;
   async save(directory: string | URL, ...extra: unknown[]): Promise<void> {
     const path = toPath(directory, 'save takes the path or URL of a folder');
-    return this.#index.save(path, readAbortOptions('save', extra)).catch(throwReworded);
+    return this.#open.save(path, readAbortOptions('save', extra)).catch(throwReworded);
+  }
+
+  /** For `await using`: waits for the calls that were made before, and frees the index's memory. Later calls fail with ERR_CONFIG. */
+  [Symbol.asyncDispose](): Promise<void> {
+    this.#isDisposed = true;
+    return this.#index.dispose();
   }
 }
 
@@ -217,8 +238,10 @@ declareCalls(VectorIndex, { upsert: true, delete: true, search: true, save: true
 /** Opens a saved index. Its vectors may still be on disk. */
 export async function openVectorIndex({ facts, tensors }: Fitted, signal: AbortSignal | undefined) {
   try {
-    const steps = restoreIndex(facts as unknown as IndexFacts, tensors);
-    const [{ settings, vectors }, options] = [await runCooperatively(steps, signal), {}];
+    const restore = () =>
+      runCooperatively(restoreIndex(facts as unknown as IndexFacts, tensors), signal);
+    const { settings, vectors } = await sharedHostPool.reserve(restore, signal);
+    const options = {};
     restoredIndexes.set(options, new SharedIndex(settings, vectors));
     return new VectorIndex(options);
   } finally {

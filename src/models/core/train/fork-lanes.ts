@@ -1,4 +1,5 @@
 // Runs trainings side by side on forks of a host, and passes their results and messages on in order. forks.ts decides when.
+import { isLimitError } from '../../../base/limit-error.ts';
 import { upTo } from '../../../base/lists.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
 import type { Session } from '../model.ts';
@@ -31,11 +32,12 @@ const moveSession = (session: Session, host: JobHost, { post }: Outbox): Session
   onEvent: (...args) => post(() => session.onEvent(...args)),
 });
 
+/** Undefined if there is no memory for a single fork. */
 export async function trainOnForks<T>(
   session: Session,
   { indices, lanes, goesOn }: { indices: readonly number[]; lanes: number; goesOn: () => boolean },
   train: Train<T>,
-): Promise<T[]> {
+): Promise<T[] | undefined> {
   const threads = Math.floor(session.host.threads / lanes);
   const outcomes: { outbox: Outbox; result: Promise<T> }[] = [];
   let hasFailed = false;
@@ -61,6 +63,8 @@ export async function trainOnForks<T>(
   } finally {
     await working;
   }
-  if (outcomes.length === 0) throw ((await working)[0] as PromiseRejectedResult).reason;
-  return results;
+  if (outcomes.length > 0) return results;
+  const { reason } = (await working)[0] as { readonly reason?: unknown };
+  if (isLimitError(reason)) return undefined;
+  throw reason;
 }

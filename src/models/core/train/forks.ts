@@ -53,14 +53,17 @@ type Trainings = {
  */
 export function createForkMapper(session: Session, { data, goesOn = () => true }: Trainings) {
   let known: Cost | undefined;
+  let mayFork = canFork(session, data);
   return async <T>(count: number, train: Train<T>): Promise<T[]> => {
     const results: T[] = [];
     for (const index of upTo(count)) {
       const indices = upTo(count).slice(index);
-      const lanes =
-        known && canFork(session, data) ? countLanes(session, known, indices.length) : 1;
-      if (lanes > 1)
-        return [...results, ...(await trainOnForks(session, { indices, lanes, goesOn }, train))];
+      const lanes = known && mayFork ? countLanes(session, known, indices.length) : 1;
+      if (lanes > 1) {
+        const rest = await trainOnForks(session, { indices, lanes, goesOn }, train);
+        if (rest !== undefined) return [...results, ...rest];
+        mayFork = false;
+      }
       const { result, cost } = await measureCost(session, (own) => train(own, index));
       results.push(result);
       known = { ...cost, ms: cost.ms - (known ? 0 : coldStartMs) };
