@@ -3,6 +3,7 @@ import { uniform } from '../random';
 import { MISSING } from './bins';
 import { nodeRanks, rankCategories, replaceByRanks } from './categories';
 import { ForestJob } from './job';
+import { sumCodeSizes } from './leaf-rows';
 import { tryMultiTarget } from './multi-target';
 import { tryCut } from './side-sums';
 import { findSparseBin } from './sparse';
@@ -132,6 +133,7 @@ function tryRandomCut(job: ForestJob, column: i32, lo: i32, m: i32, minCode: i32
 function tryRange(job: ForestJob, column: i32, lo: i32, m: i32, range: i32): bool {
   const minCode = range >> 8, maxCode = range & 255;
   if (minCode == maxCode) return false;
+  if (job.classWeights) sumCodeSizes(job, lo, m, minCode, maxCode);
   if (job.isRandom) tryRandomCut(job, column, lo, m, minCode, maxCode);
   else if (job.targetCount > 0) tryMultiTarget(job, column, lo, m, minCode, maxCode);
   else tryColumn(job, column, lo, m, minCode, maxCode);

@@ -8,6 +8,7 @@ import { fillAbsentRanks, nodeRanks, rankCategories } from './categories';
 import { countCategories, isCategory, columnRanks, readBins, readCodes, refineSplit, tryCodes } from './codes';
 import { computeGain } from './criterion';
 import { ForestJob } from './job';
+import { measureNode } from './leaf-rows';
 import { hasMissing, partitionSparse, searchSparse } from './sparse-split';
 import { writeMultiTargetLeaf, sumMultiTarget } from './multi-target';
 import { locateSplit, pruneTree, readChild, recordSplit } from './prune';
@@ -296,7 +297,8 @@ function visitNode(job: ForestJob): i64 {
   store<f32>(stats, 0);
   store<f32>(stats, <f32>W, 4);
   if (node == 0) job.treeMinWeight = max(job.minWeight, <f32>(job.minWeightFraction * W));
-  const isLeaf = !differs || level == job.depth || m < job.minSplit || W < 2 * <f64>job.treeMinWeight || hasAllLeaves(job);
+  const isSmall = m < job.minSplit || W < 2 * <f64>job.treeMinWeight || (job.classWeights != 0 && measureNode(job, lo, m));
+  const isLeaf = !differs || level == job.depth || isSmall || hasAllLeaves(job);
   const cells = <i64>m * max(T, 1), examined = isLeaf ? 0 : job.starts ? searchSparse(job, lo, m) : cells * searchSplit(job, lo, m);
   const gain = isLeaf || job.score == -Infinity ? -1 : completeSplit(job, lo, m);
   if (gain < toGain(job, job.minDecrease)) {

@@ -108,6 +108,13 @@ export class ForestJob {
   values: usize;
   /** Of the best split, if it is on numbers. */
   threshold: f32;
+  /** An f32 for each class if leaves have a minimum size (leaf-rows.ts). Otherwise 0. */
+  classWeights: usize;
+  /** 256 f64: for each code, the size of the node's rows up to it. */
+  leftSizes: usize;
+  minSize: f64;
+  /** Of the open node. */
+  size: f64;
 
   @inline get random(): usize {
     return changetype<usize>(this) + offsetof<ForestJob>('randomLow');

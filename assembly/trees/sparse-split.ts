@@ -11,6 +11,7 @@ import { MISSING } from './bins';
 import { drawCut, isCategory, tryCodes } from './codes';
 import { Entropy, splitScore, Squares, termChange, usesEntropy } from './criterion';
 import { ForestJob } from './job';
+import { sumListedSizes } from './leaf-rows';
 import { offerSplit, sortRows } from './split';
 
 /**
@@ -65,6 +66,7 @@ function tryList(job: ForestJob, column: i32, lo: i32, m: i32, list: usize, coun
   }
   if (maxBin == MISSING) return tryCodes(job, column, lo, m);
   if (minBin == maxBin && (count == m || minBin == zeroBin)) return false;
+  if (job.classWeights) sumListedSizes(job, lo, list, count, zeroBin, min(minBin, zeroBin), max(maxBin, zeroBin));
   sortRows(job, count, minBin, maxBin);
   const K = job.classes, left = job.left, targets = job.treeTargets + (<usize>lo << 2);
   const hasZeros = count < m;

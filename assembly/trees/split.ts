@@ -3,6 +3,7 @@
 import { MISSING } from './bins';
 import { Entropy, splitScore, Squares, termChange, usesEntropy } from './criterion';
 import { ForestJob } from './job';
+import { hasLeafSizes } from './leaf-rows';
 
 /** The last bin. After a split at this bin, all values that are not missing go left. */
 export const LAST_BIN: i32 = 254;
@@ -13,7 +14,7 @@ const RANK_SORT_MAX: i32 = 32;
 // @ts-ignore: decorator
 @inline
 export function offerSplit(job: ForestJob, column: i32, score: f64, bin: i32, missingLeft: i32): void {
-  if (!(score > job.score)) return;
+  if (!(score > job.score) || (job.classWeights && !hasLeafSizes(job, bin, missingLeft))) return;
   job.score = score;
   job.column = column;
   job.bin = bin;

@@ -130,7 +130,7 @@ async function writeWeights(
   return { classWeights, weights: weights?.byteOffset ?? 0 };
 }
 
-/** Bins this host's rows. All hosts must call it. */
+/** Bins this host's rows. `classWeights`: see `writeClassWeights`. All hosts must call it. */
 export async function buildBinnedTable(
   session: Session,
   data: Samples,
@@ -138,6 +138,7 @@ export async function buildBinnedTable(
 ) {
   const features = data.schema?.features ?? [];
   const choices = await collective(session.world, 'sparse', (comm) => comm.allGather(sparse));
+  const weights = await writeWeights(session, data, weighting);
   const binned = await binRows(session, data, {
     width,
     levels,
@@ -151,7 +152,8 @@ export async function buildBinnedTable(
         ? [[feature.to, Math.min(MAX_CODES, feature.categories.length)] as const]
         : [],
     ),
-    ...(await writeWeights(session, data, weighting)),
+    ...weights,
   });
-  return { binned, columns: listSplittableColumns(session, binned.kinds, data) };
+  const columns = listSplittableColumns(session, binned.kinds, data);
+  return { binned, columns, classWeights: weights.classWeights };
 }

@@ -22,6 +22,7 @@ const keepEncodings = (old: OldCheckpoint) =>
 export const upgradeForest: Upgrader<Samples, ForestOptions> = (_, { data, options }, old) => ({
   ...keepEncodings(old),
   ...(old.predates('labelScaling') && data.targets && { scaleTargets: false }),
+  ...(old.predates('countedLeaves') && options.classWeight !== 'none' && { weighsLeaves: true }),
   ...(old.predates('nodeRanks') && {
     ...(data.schema?.features.some(({ kind }) => kind === 'code') && { ranksOnce: true }),
     ...(options.minSamplesLeaf !== undefined &&

@@ -39,6 +39,10 @@ export const trainingChanges = [
   'sharedShrinkage',
   // A Gaussian mixture adds noise to categories and flags.
   'dequantized',
+  // A base margin of two classes is always the log odds of the second.
+  'fixedMargins',
+  // Class weights do not count towards the rows of a forest's leaf.
+  'countedLeaves',
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */

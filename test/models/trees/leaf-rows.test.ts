@@ -1,7 +1,7 @@
-// --min-samples-leaf of boosting counts rows, whatever their Hessians and weights.
+// --min-samples-leaf counts rows: in boosting whatever their Hessians and weights, and in forests whatever their class weights.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { upTo } from '../../../src/base/lists.ts';
+import { countOccurrences, upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import * as library from '../../../src/index.ts';
 
@@ -58,6 +58,29 @@ for (const [name, score] of Object.entries(cases)) {
     }
   });
 }
+
+test('minSamplesLeaf: class weights change neither the least rows of a leaf, nor which are allowed', async () => {
+  const y = signal.map((value) => Number(value > 4) + Number(value > 6 && value < 6.5));
+  const withGaps = X.map((row, i) => row.with(0, i % 9 === 0 ? NaN : row[0]!));
+  const kept = X.map((row) => row.flatMap((x, j) => (x > 0.6 ? [[20 * j, x] as const] : [])));
+  const sparse = {
+    columns: 60,
+    rowStart: [0],
+    index: kept.flat().map(([j]) => j),
+    value: kept.flat().map(([, x]) => x),
+  };
+  for (const row of kept) sparse.rowStart.push(sparse.rowStart.at(-1) + row.length);
+  for (const classWeight of ['balanced', { 0: 0.01, 1: 7, 2: 300 }] as const)
+    for (const rows of [X, withGaps, sparse])
+      for (const splitter of ['best', 'random'] as const) {
+        const options = { minSamplesLeaf: 20, classWeight, splitter, threads: 1 };
+        const leaves = await (
+          await new library.DecisionTreeClassifier(options).fit(rows, y)
+        ).apply(rows);
+        const smallest = Math.min(...countOccurrences(leaves).values());
+        assert.ok(smallest >= 20 && smallest <= (splitter === 'best' ? 20 : 30), `${smallest}`);
+      }
+});
 
 test('minSamplesLeaf: a split of exactly that many rows is taken, on any number of threads', async () => {
   // 2,048 rows on one side wrap the count around to 0.

@@ -1,10 +1,12 @@
 // Converts a number of rows, such as --min-samples-leaf, to a weight, whatever the unit of the weights. Whole sample weights are
-// numbers of rows. Other weights count in multiples of their mean, and class weights in multiples of the smallest.
+// numbers of rows. Other weights count in multiples of their mean. Class weights do not count in a leaf: the kernels divide by
+// them (assembly/trees/leaf-rows.ts).
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { listClassWeights } from '../../core/prepare/class-weights.ts';
 import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { isBootstrapped, type ForestOptions } from './options.ts';
+import type { GrowOptions } from './program.ts';
 
 /** A sum of f32 weights may fall short of their exact sum. */
 const roundingMargin = 1 - 1e-6;
@@ -25,7 +27,7 @@ function weighLightestClass({ classes }: Samples, options: ForestOptions): numbe
   return Math.min(...listClassWeights(classWeight, classes));
 }
 
-/** The weight of a node that counts as `count` rows. */
+/** The weight of a node that counts as `count` rows. Listed class weights count in multiples of the smallest. */
 export function weighRows(data: Samples, options: ForestOptions, count: number): number {
   const size = roundingMargin * count * weighLightestClass(data, options);
   return isBootstrapped(options)
@@ -34,7 +36,7 @@ export function weighRows(data: Samples, options: ForestOptions, count: number):
 }
 
 /** `weights`: the address of the binned rows' weights. */
-export function weighLeaf(
+function weighLeaf(
   { f32 }: Arena,
   data: Samples,
   options: ForestOptions & { readonly weights: number },
@@ -46,4 +48,22 @@ export function weighLeaf(
   if (weights === 0) return 1 / 2;
   const all = f32.subarray(weights / 4, weights / 4 + data.rows);
   return all.reduce((min, weight) => (weight > 0 && weight < min ? weight : min), 1) / 2;
+}
+
+/** `classWeights`: their address, or 0. */
+export function planLeafLimits(
+  arena: Arena,
+  data: Samples,
+  options: ForestOptions & Readonly<Record<'weights' | 'classWeights', number>>,
+): Pick<GrowOptions, 'minWeight' | 'leafSize'> {
+  const { classWeights, minSamplesLeaf = 1, weighsLeaves = false } = options;
+  if (classWeights === 0 || weighsLeaves) return { minWeight: weighLeaf(arena, data, options) };
+  const byClass = arena.f32.subarray(classWeights / 4, classWeights / 4 + data.classes.length);
+  // The weight only has to tell a leaf from an empty side.
+  const minWeight = isBootstrapped(options)
+    ? byClass.reduce((min, weight) => Math.min(min, weight)) / 2
+    : weighLeaf(arena, data, { ...options, minSamplesLeaf: 1 });
+  if (minSamplesLeaf <= 1) return { minWeight };
+  const minSize = weighRows(data, { ...options, classWeight: 'none' }, minSamplesLeaf);
+  return { minWeight, leafSize: { classWeights, minSize } };
 }

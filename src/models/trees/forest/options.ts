@@ -126,6 +126,8 @@ export type ForestOptions = EncodingSettings &
     readonly scaleTargets?: boolean;
     /** False: `minSamplesLeaf` is a sum of weights in their own unit. */
     readonly scaleLeaves?: boolean;
+    /** True: a row counts towards `minSamplesLeaf` by its class weight. */
+    readonly weighsLeaves?: boolean;
     /** True: only the root of a tree ranks categories. */
     readonly ranksOnce?: boolean;
   };

@@ -52,6 +52,8 @@ export type GrowOptions = Sampling & {
   readonly trees: number;
   readonly maxDepth: number;
   readonly minWeight: number;
+  /** With class weights, which are at this address: the minimum of a leaf's weight without them. */
+  readonly leafSize?: Readonly<Record<'classWeights' | 'minSize', number>>;
   readonly minWeightFraction: number | undefined;
   readonly minSplit: number | undefined;
   readonly maxLeaves: number | undefined;
@@ -195,6 +197,7 @@ function describeLimits({ arena, options }: Worker, rows: number): FieldValues<t
     maxFeatures,
     depth: maxDepth === 0 ? -1 : maxDepth,
     minWeight,
+    ...(options.leafSize && { ...options.leafSize, leftSizes: arena.allocate(256 * 8) }),
     minWeightFraction: options.minWeightFraction ?? 0,
     minSplit,
     minDecrease,

@@ -41,7 +41,7 @@ import { addIntervals } from './interval.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
 import { mergeTargets } from '../../core/save/targets.ts';
 import { keepExactValues } from './exact-values.ts';
-import { weighLeaf, weighRows } from './leaf-size.ts';
+import { planLeafLimits, weighRows } from './leaf-size.ts';
 import {
   countDraws,
   hasExactThresholds,
@@ -190,7 +190,7 @@ async function buildForestTable(
     draws: countDraws(options, bootstrap?.count ?? data.rows),
     groupBags: isDrawn ? await planGroupBags(session, data, { weights, randomState }) : undefined,
   };
-  const { binned, columns } = await buildBinnedTable(session, data, {
+  const { binned, columns, classWeights } = await buildBinnedTable(session, data, {
     classWeight: options.classWeight,
     width: 1,
     sparse: usesSparseRows(data),
@@ -207,7 +207,7 @@ async function buildForestTable(
     style,
   });
   const encoded = await encoder?.encode({ held: 0, heldFrom: undefined });
-  return { local: { ...binned, ...draws }, columns, encoded };
+  return { local: { ...binned, ...draws }, columns, encoded, classWeights };
 }
 
 /** Gathers the rows of all hosts, unless they stay sharded, and compares them with those of a warm start's model. */
@@ -242,7 +242,7 @@ export async function prepareForest(session: Session, request: ForestRequest) {
   if (targets) checkSingleTarget(userOptions, isNumber);
   checkInterval({ ...userOptions, task });
   if (isNumber && userOptions.criterion === 'poisson') await checkCounts(session, request);
-  const { local, columns, encoded } = await buildForestTable(session, request);
+  const { local, columns, encoded, classWeights } = await buildForestTable(session, request);
   const sampleBytes = local.groupBags
     ? undefined
     : countSampleBytes(data, userOptions, session.world.size);
@@ -282,10 +282,11 @@ export async function prepareForest(session: Session, request: ForestRequest) {
       ...unsized,
       room,
       maxFeatures: countSplitFeatures(shape.maxFeatures, columns.length),
-      minWeight: weighLeaf(session.host.arena, data, {
+      ...planLeafLimits(session.host.arena, data, {
         ...userOptions,
         ...shape,
         weights: binned.weights,
+        classWeights,
       }),
       ...limits,
     });

@@ -1,6 +1,6 @@
 // The build writes this file from assembly/trees/job.ts.
 export const ForestJob = {
-  bytes: 304,
+  bytes: 328,
   fields: {
     rows: { type: 'i32', offset: 0 },
     columns: { type: 'i32', offset: 4 },
@@ -72,6 +72,10 @@ export const ForestJob = {
     scoringRounds: { type: 'i32', offset: 292 },
     values: { type: 'u32', offset: 296 },
     threshold: { type: 'f32', offset: 300 },
+    classWeights: { type: 'u32', offset: 304 },
+    leftSizes: { type: 'u32', offset: 308 },
+    minSize: { type: 'f64', offset: 312 },
+    size: { type: 'f64', offset: 320 },
   },
 } as const;
 export function histogramBytes(classes: number): number {
