@@ -172,4 +172,37 @@ for (const [model, subject, s] of [
   });
 }
 
+test('the units of the columns do not decide which of them a default L1 penalty keeps', async () => {
+  const units = [500, 1, 0.002, 1];
+  const uneven = matrix.map((row) => row.map((x, j) => x * units[j]!));
+  const sparse = toSparse(1);
+  const unevenSparse = {
+    ...sparse,
+    value: sparse.value.map((x, i) => x * units[sparse.index[i]!]!),
+  };
+  const selectors = subjects.filter(
+    ([name, , options]) =>
+      /Lasso|ElasticNet/.test(name) ||
+      (options && 'penalty' in options && options.penalty === 'l1'),
+  );
+  for (const subject of selectors) {
+    const expected = await rate(subject, await fit(subject, matrix), matrix);
+    for (const X of [uneven, unevenSparse]) {
+      const found = await rate(subject, await fit(subject, X), X);
+      assert.ok(found > expected - 0.03, `${JSON.stringify(subject)}: ${found} for ${expected}`);
+    }
+  }
+  const lasso: Subject = ['Lasso', 'numbers'];
+  const [plain, tripled] = [
+    await fit(lasso, matrix),
+    await fit(
+      lasso,
+      matrix.map((row) => row.with(0, 3 * row[0]!)),
+    ),
+  ];
+  assert.ok(Math.abs(plain.coef[0] - 3 * tripled.coef[0]) < 1e-4);
+  for (const given of [{ alpha: 0.1 }, { standardize: false }])
+    assert.is((await fit(lasso, uneven, given)).coef[2], 0);
+});
+
 test.run();

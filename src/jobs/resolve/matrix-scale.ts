@@ -3,6 +3,9 @@
 //
 // Beyond the ordinary range the columns are standardized, by their nonzero values. At its edge the penalty is converted to
 // their new unit, so that the model stays the same. Within one octave it then moves to the default of a table.
+//
+// An L1 penalty drops the columns of small units first. So a lasso's own default always has a dense matrix standardized, and
+// scikit-learn's defaults, a path and C = 1, have it standardized if the scales are uneven.
 import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { ModelOptions } from '../../models/core/options/options.ts';
@@ -24,23 +27,33 @@ const ordinary = {
   maxTarget: 2 ** 7,
 } as const;
 
-/** `octaves`: how far the scale is beyond the ordinary range. `unit`: the deviation nearest to 1. All hosts must call this. */
-async function measureScale({ session }: Context, data: Samples, isNeeded: boolean) {
-  const { world, host } = session;
-  // A sample spares most data the pass over all rows, and keeps an outlier from making the other rows huge.
-  const own = await sampleRowDistance(session, data);
-  const samples = await collective(world, 'matrix scale', (comm) => comm.allGather(own));
-  const mayBeHuge = samples.some(({ gap }) => gap > ordinary.maxSmallest / 2);
-  const mayBeTiny = samples.some(({ distance }) => distance < 3 * ordinary.minLength);
-  if (!isNeeded && !mayBeHuge && !mayBeTiny) return { octaves: 0, unit: 1 };
-  const mark = host.arena.mark();
+/** The largest ratio of two deviations at which scales are even. The words of a sparse matrix differ more, and share a unit. */
+const maxScaleRatio = { dense: 10, sparse: 100 } as const;
+
+/** The smallest and the largest deviation of the columns that vary, by their nonzero values. All hosts must call this. */
+async function measureDeviations({ session }: Context, data: Samples) {
+  const { arena } = session.host;
+  const mark = arena.mark();
   const { deviations, totalVariance } = await computeMeanAndStdDev(session, data, true);
-  host.arena.release(mark);
+  arena.release(mark);
   let [smallest, largest] = [Infinity, 0];
   for (const deviation of deviations) {
     if (deviation > 0 && deviation < smallest) smallest = deviation;
     if (deviation > largest) largest = deviation;
   }
+  return { smallest, largest, totalVariance };
+}
+
+/** `octaves`: how far the scale is beyond the ordinary range. `unit`: the deviation nearest to 1. All hosts must call this. */
+async function measureScale(context: Context, data: Samples, isNeeded: boolean) {
+  const { session } = context;
+  // A sample spares most data the pass over all rows, and keeps an outlier from making the other rows huge.
+  const own = await sampleRowDistance(session, data);
+  const samples = await collective(session.world, 'matrix scale', (comm) => comm.allGather(own));
+  const mayBeHuge = samples.some(({ gap }) => gap > ordinary.maxSmallest / 2);
+  const mayBeTiny = samples.some(({ distance }) => distance < 3 * ordinary.minLength);
+  if (!isNeeded && !mayBeHuge && !mayBeTiny) return { octaves: 0, unit: 1 };
+  const { smallest, largest, totalVariance } = await measureDeviations(context, data);
   if (largest === 0) return { octaves: 0, unit: 1 };
   const excess = Math.max(
     ordinary.minLength / Math.sqrt(totalVariance),
@@ -95,6 +108,16 @@ async function convertPenalty(
   return value === usual ? {} : { [name]: Number(value.toPrecision(3)) };
 }
 
+/** True if the units of the columns would decide which of them a default L1 penalty keeps. */
+async function selectsByUnits(context: Context, { data, options }: Training): Promise<boolean> {
+  const { hasRelativePenalty = false } = context.model;
+  if (Number(options['l1-ratio'] ?? hasRelativePenalty) === 0) return false;
+  const isSparse = data.storage === 'csr';
+  if (hasRelativePenalty && !isSparse && !(Number(options['path']) > 0)) return true;
+  const { smallest, largest } = await measureDeviations(context, data);
+  return largest > maxScaleRatio[isSparse ? 'sparse' : 'dense'] * smallest;
+}
+
 /** The options that suit the scale of the data; undefined if it is used as it is. `isOpen`: no option sets the penalty. */
 export async function chooseMatrixScaling(
   context: Context,
@@ -105,6 +128,15 @@ export async function chooseMatrixScaling(
   // A warm start keeps the scaling of its model.
   if (from && from.options?.['standardize'] !== true) return reachTargets(context, training);
   if (!from && !isOpen && context.classRules?.isUnregularized !== true) return undefined;
+  if (isOpen && (await selectsByUnits(context, training))) {
+    const penalty = await convertPenalty(context, training, { octaves: 1, unit: 1 });
+    // A relative penalty is solved on plain deviations.
+    const scalesNonzeros = from
+      ? from.options?.['scales-nonzeros'] === true
+      : context.model.hasRelativePenalty !== true;
+    return { standardize: true, 'scales-nonzeros': scalesNonzeros, ...penalty };
+  }
+  if (!from && !context.model.scalePenalty) return undefined;
   const scale = await measureScale(context, training.data, from !== undefined);
   if (!from && scale.octaves === 0) return reachTargets(context, training);
   const penalty = await convertPenalty(context, training, scale);

@@ -78,8 +78,9 @@ async function resolveMatrixDefaults<Read extends WithData>(
   context: ResolveContext<Read>,
   initial: TrainingSetup<Read>,
 ): Promise<TrainingSetup<Read>> {
-  const model: DefaultsContext<Read>['model'] = context.model;
-  if (model.scalePenalty === undefined || initial.options['standardize'] !== false) return initial;
+  const { scalePenalty, hasRelativePenalty }: DefaultsContext<Read>['model'] = context.model;
+  if (!(scalePenalty ?? hasRelativePenalty) || initial.options['standardize'] !== false)
+    return initial;
   return (await import('./standardize.ts')).withMatrixScaling(context, initial);
 }
 

@@ -83,7 +83,7 @@ export async function withScaling<Read extends { readonly data: Dataset }>(
   return hasUnits(setup.read.data) ? scaled : withMatrixScaling(context, scaled);
 }
 
-/** Resolves the scaling of a linear model's matrix, which is used as it is unless its values are tiny or huge. */
+/** Resolves the scaling of a linear model's matrix, which is used as it is unless its scale does not suit the default penalty. */
 export async function withMatrixScaling<Read extends { readonly data: Dataset }>(
   context: Context,
   setup: TrainingSetup<Read>,
@@ -93,7 +93,8 @@ export async function withMatrixScaling<Read extends { readonly data: Dataset }>
   const isMatrix = data.kind === 'samples' && data.schema === undefined && data.storage !== 'u8';
   if (
     !isMatrix ||
-    !context.model.scalePenalty ||
+    !(context.model.scalePenalty ?? context.model.hasRelativePenalty) ||
+    context.keepsScaling === true ||
     isGiven(context, 'standardize') ||
     options['kernel'] === 'rbf'
   )

@@ -102,8 +102,12 @@ async function tryColumns(model: Base, space: Grid, { X, y, call }: Omit<Rows, '
 }
 
 /** A fit with default candidates shows whether a matrix needs standardizing. The candidates then replay that. */
-const keepScaling = (base: Base, pilot: object): Base =>
-  findFitted(pilot)?.options['scales-nonzeros'] === true ? base.clone({ settings: pilot }) : base;
+function keepScaling(base: Base, pilot: object): Base {
+  const { facts, summary } = findFitted(pilot)!;
+  const { by, value } = summary.settings?.options['standardize'] ?? {};
+  const isScaled = facts.schema === undefined && by === 'standardize' && value === true;
+  return isScaled ? base.clone({ settings: pilot }) : base;
+}
 
 /** Default candidates suit a matrix where the default penalty does. Returns the estimator, and the factor of the candidates. */
 async function fitScale(base: Base, name: 'C' | 'alpha', { X, y, call }: Rows) {

@@ -67,6 +67,8 @@ export type DataRules<Data extends Dataset> = {
   readonly hasFixedColumns?: boolean;
   /** See `PenaltyScaler`. */
   readonly scalePenalty?: PenaltyScaler;
+  /** True if the default penalty is a fraction of λmax, with an L1 part unless the L1 ratio is 0. */
+  readonly hasRelativePenalty?: boolean;
   /** True if a regression with these options estimates the median, although it reports no loss of its own. */
   predictsMedian?(options: ModelOptions): boolean;
   /** For models of ratings: true if the options ask for user–item counts as input. Undefined: the files decide. */

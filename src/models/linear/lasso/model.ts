@@ -451,6 +451,7 @@ const commonDefinition = {
   choosePartitions,
   rebalancing: 'rounded' as const,
   columnJudge: 'self' as const,
+  hasRelativePenalty: true,
   writes: (data: Samples, { loss = 'squared_error' }: LassoValues & { readonly loss?: string }) =>
     loss === 'squared_error' ? estimateColumnFileBytes(data) : 0,
   formula: [
