@@ -140,4 +140,23 @@ test('an extreme target is found among the training rows and the test rows', asy
   assert.is(await find('wild', 'usual', three), -99999999999);
 });
 
+for (const split of ['--test 50%', '--cross-validate 3']) {
+  test(`a threshold that costs have tuned saves nothing on noise, on any number of hosts: ${split}`, async () => {
+    const noise = createPrng(11);
+    const line = `naive-bayes @noise.csv --label y --cost fn=9,fp=1 ${split}`;
+    let cost = 0;
+    for (let sample = 0; sample < 16; sample++) {
+      const rows = upTo(100).map(
+        (i) => `${noise.uniform()},${noise.uniform()},${i % 10 ? 'no' : 'yes'}`,
+      );
+      write('noise.csv', ['a,b,y', ...rows]);
+      const { scores } = await train(line);
+      // Whatever the threshold, recall and specificity add up to 1 on new rows.
+      cost += (2 - 2 * scores.metrics!['balancedAccuracy']!) / 16;
+      if (sample === 0) assert.equal((await train(line, three)).scores, scores);
+    }
+    assert.ok(cost > 0.9, `${cost} of the cost on new rows`);
+  });
+}
+
 test.run();

@@ -94,15 +94,22 @@ function* reduceReport(peers: Peers, { predictions, truth, ...labelled }: Scored
   return yield* evaluator.end(peers);
 }
 
+export const applyFoldThreshold = (
+  fold: FoldPredictions,
+  point: OperatingPoint,
+): FoldPredictions => ({
+  ...fold,
+  predictions: fold.predictions.map((batch) => applyOperatingPoint(batch, point)),
+});
+
 /** Evaluates the predictions of all folds of `data`. */
 export async function evaluateFolds(
   session: Session,
   folds: readonly FoldPredictions[],
-  { data, point }: { readonly data: Dataset; readonly point: OperatingPoint | undefined },
+  data: Dataset,
 ): Promise<HoldoutResult | undefined> {
-  async function createReport({ predictions: given, ...labelled }: ScoredFold) {
-    const predictions = given.map((batch) => (point ? applyOperatingPoint(batch, point) : batch));
-    const classes = given[0]?.kind === 'classes' ? given[0].classes.length : 0;
+  async function createReport({ predictions, ...labelled }: ScoredFold) {
+    const classes = predictions[0]?.kind === 'classes' ? predictions[0].classes.length : 0;
     if (session.world.size > 1 || !isEvaluatedOnThreads(session, labelled, { classes }))
       return (await reduce(session, (peers) => reduceReport(peers, { ...labelled, predictions })))
         ?.report;
@@ -120,6 +127,5 @@ export async function evaluateFolds(
     const own = folds.length === 1 ? report : await createReport(brief);
     scores.push((own && extractMetrics(own)[metric]) ?? NaN);
   }
-  const result = { metrics, report, folds: folds.length, metric, scores };
-  return { ...result, ...(point && { operatingPoint: point }) };
+  return { metrics, report, folds: folds.length, metric, scores };
 }

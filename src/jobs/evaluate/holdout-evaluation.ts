@@ -211,7 +211,13 @@ async function evaluateLabelled(
     ? await tuneThreshold(saving, { ...trial, how }, { spec, settings })
     : trained.facts.operatingPoint;
   if (input.testData) return { operatingPoint };
-  const result = await evaluateHoldout(saving, { ...trial, how, chosenFolds, operatingPoint });
+  const result = await evaluateHoldout(saving, {
+    ...trial,
+    how,
+    chosenFolds,
+    operatingPoint,
+    thresholdSpec: spec,
+  });
   if (result === undefined) return undefined;
   const { report } = result;
   // Up to three more trials may follow, each about as long as the training. They read all rows.

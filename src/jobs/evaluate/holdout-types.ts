@@ -15,6 +15,8 @@ export type HoldoutSpec = {
   readonly asked: boolean;
   /** The scores only choose a setting, so the split adapts to few groups or times. */
   readonly isTuning?: true;
+  /** The rows are the training set of another split. */
+  readonly isNested?: true;
 };
 
 /** The evaluation of a model on unseen rows, and where these came from. */
@@ -27,6 +29,7 @@ export type HoldoutEvaluation = Evaluation & {
   readonly folds?: number;
   readonly metric?: string;
   readonly scores?: readonly number[];
+  /** That of the model. If costs have tuned it, the scores are at thresholds that were tuned without the scored rows. */
   readonly operatingPoint?: OperatingPoint;
   /** Number of test rows that are also in the training set, if there are many. */
   readonly overlapRows?: number;

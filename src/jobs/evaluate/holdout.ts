@@ -35,6 +35,7 @@ import {
 } from '../../models/core/holdout/fold-model.ts';
 import { maskCategories, type Grouping } from './row-groups.ts';
 import {
+  applyFoldThreshold,
   chooseOperatingPoint,
   evaluateFolds,
   joinFolds,
@@ -64,6 +65,8 @@ type HoldoutTrial = {
   /** After a search: the splits that were drawn before it, each with its own winner. */
   readonly chosenFolds?: readonly ChosenFold<Samples>[] | undefined;
   readonly operatingPoint?: OperatingPoint | undefined;
+  /** With costs, `operatingPoint` was tuned on the held-out rows, and cannot score them. */
+  readonly thresholdSpec?: ThresholdSpec | undefined;
 };
 
 /** Default fraction of rows to hold out. It is enough unless the data set is small. */
@@ -294,10 +297,48 @@ export async function tuneThreshold(
   { spec, settings }: { readonly spec: ThresholdSpec; readonly settings: Settings | undefined },
 ): Promise<OperatingPoint | undefined> {
   const replayed = settings && { options: toReplayed(settings.options) };
-  const trial = { model, request: { ...request, replayed } };
+  const trial = { model, request: { ...request, ...(replayed && { replayed }) } };
   const folds = await predictFolds(session, { ...trial, how: { ...how, isTuning: true } });
   const all = folds && joinFolds(folds.flat());
   return all && reduce(session, (peers) => chooseOperatingPoint(peers, all, spec));
+}
+
+/** The threshold that the training rows of a single split choose among themselves. */
+async function tuneOnTrainingRows(session: Session, trial: HoldoutTrial, spec: ThresholdSpec) {
+  const { model, request, take, train } = (await listFolds(session, trial, true))[0]!;
+  const { arena } = session.host;
+  const mark = arena.mark();
+  try {
+    const inner = {
+      model,
+      request: { ...request, data: await take(train) },
+      how: { ...trial.how, isNested: true },
+    } as const;
+    return await tuneThreshold(session, inner, { spec, settings: undefined });
+  } finally {
+    arena.release(mark);
+  }
+}
+
+/** Decides the classes of each fold. A tuned threshold comes from the other folds, or from the training rows of a single split. */
+async function applyThresholds(
+  session: Session,
+  trial: HoldoutTrial,
+  folds: readonly FoldPredictions[],
+): Promise<readonly FoldPredictions[]> {
+  const { operatingPoint, thresholdSpec: spec } = trial;
+  const findPoint = async (fold: number) => {
+    if (spec?.costs === undefined) return operatingPoint;
+    if (folds.length === 1) return tuneOnTrainingRows(session, trial, spec);
+    const others = joinFolds(folds.toSpliced(fold, 1));
+    return reduce(session, (peers) => chooseOperatingPoint(peers, others, spec));
+  };
+  const decided: FoldPredictions[] = [];
+  for (const [fold, predicted] of folds.entries()) {
+    const point = await findPoint(fold);
+    decided.push(point ? applyFoldThreshold(predicted, point) : predicted);
+  }
+  return decided;
 }
 
 /** @throws errors of the training, and ERR_CONFIG for impossible splits */
@@ -307,9 +348,12 @@ export async function evaluateHoldout(
 ): Promise<HoldoutResult | undefined> {
   const folds = await predictFolds(session, trial);
   if (folds === undefined) return undefined;
-  const evaluateTarget = (t: number) => {
+  const { operatingPoint } = trial;
+  const evaluateTarget = async (t: number) => {
     const parts = folds.map((targets) => targets[t]!);
-    return evaluateFolds(session, parts, { data: trial.request.data, point: trial.operatingPoint });
+    const decided = await applyThresholds(session, trial, parts);
+    const result = await evaluateFolds(session, decided, trial.request.data);
+    return result && { ...result, ...(operatingPoint && { operatingPoint }) };
   };
   const { targets } = trial.request.data;
   if (targets === undefined) return evaluateTarget(0);

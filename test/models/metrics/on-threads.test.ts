@@ -78,8 +78,7 @@ test('a large holdout is evaluated by the workers, unless memory is scarce', () 
     const { predict, labelled, evaluate } = draw(2, rows, 2);
     const folds = [{ ...labelled, predictions: [predict(0, rows)] }];
     for (const countFreeBytes of [undefined, () => 2 ** 24]) {
-      const options = { data: noData, point: undefined };
-      const result = await evaluateFolds({ ...session, countFreeBytes }, folds, options);
+      const result = await evaluateFolds({ ...session, countFreeBytes }, folds, noData);
       assert.equal([result?.report, workers], [evaluate(), [2]]);
     }
   }));
