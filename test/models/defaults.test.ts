@@ -378,7 +378,6 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   ],
   'mf learning-rate': [{ file: 'ratings', stated: 0.12, other: 0.01, maxIter: 3 }],
   'lda doc-topic-prior': [
-    { file: 'texts', stated: 0.5, other: 0.1, maxIter: 5, beside: { 'n-components': 2 } },
     {
       file: 'texts',
       stated: 5,

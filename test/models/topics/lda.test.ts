@@ -2,9 +2,12 @@
 // counts, and the same seed makes the same model on any threads.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { drawLda } from '../../../bench/quality/families/topics.ts';
 import { createRandom } from '../../../bench/quality/random.ts';
-import { upTo } from '../../../src/base/lists.ts';
+import { sumBy, upTo } from '../../../src/base/lists.ts';
 import { close as closeLibrary, LatentDirichletAllocation } from '../../../src/index.ts';
+import * as library from '../../../src/index.ts';
+import { withFolder } from '../../helpers/command.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { placeCorpus, plantTopics, samplers } from '../../helpers/lda.ts';
@@ -260,6 +263,18 @@ test('lda: by default, topics of short texts predict better than fixed priors', 
   const [usual, fixed] = [await measure({}), await measure({ optimizeInterval: 0 })];
   await closeLibrary();
   assert.ok(usual < 0.9 * fixed, `${usual} against ${fixed}`);
+});
+
+test('lda: by default, the topics of 200 texts predict better than the frequencies of their words', async () => {
+  const { rows, call, score, baseline } = drawLda(createRandom(1, 18), 200);
+  const column = Object.keys(rows[0]!).find((name) => /text|Kommentar|body/.test(name))!;
+  const estimator = new LatentDirichletAllocation({ ...call.options, threads: 1 });
+  await withFolder(async (folder) => {
+    await (await estimator.fit(rows.map((row) => String(row[column])))).save(folder);
+    const [ours, frequencies] = [sumBy(await score(library, folder, rows)), sumBy(baseline())];
+    assert.ok(ours < frequencies, `${ours} against ${frequencies}`);
+  });
+  await closeLibrary();
 });
 
 test.run();

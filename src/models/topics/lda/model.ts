@@ -44,9 +44,10 @@ import {
   defaultAlphaSum,
   defaultBeta,
   defaultMaxIter,
+  fittedPriors,
+  minFixedPriorTokens,
   options,
   resolveLdaOptions,
-  shortTexts,
   type UnresolvedLdaRequest,
   type LdaRequest,
   type LdaSettings,
@@ -119,16 +120,17 @@ async function resolveTopics(
     resolver.applyRule('topic-prior', { keepsSavedAlpha: fixed.docTopicPrior === undefined });
   const fitsPriors =
     (from ?? fixed.docTopicPrior ?? fixed.topicWordPrior ?? fixed.optimizeInterval) === undefined &&
-    data.tokens < shortTexts.tokens * data.documents;
+    data.tokens <
+      Math.max(minFixedPriorTokens.ofText * data.documents, minFixedPriorTokens.ofCorpus);
   const { optimizeInterval } = resolver.applyRule('topic-prior', {
-    optimizeInterval: fitsPriors ? shortTexts.optimizeInterval : 0,
+    optimizeInterval: fitsPriors ? fittedPriors.optimizeInterval : 0,
   });
-  const usualSum = fitsPriors ? shortTexts.alphaSum : defaultAlphaSum;
+  const usualSum = fitsPriors ? fittedPriors.alphaSum : defaultAlphaSum;
   // Rounding restores the sum of equal priors.
   const alphaSum = from ? roundToDigits(sumBy(from.facts.alpha), 12) : usualSum;
   const savedBeta = optimizeInterval === 0 ? from?.facts.beta : undefined;
   const { topicWordPrior } = resolver.applyRule('topic-prior', {
-    topicWordPrior: savedBeta ?? defaultBeta,
+    topicWordPrior: savedBeta ?? (fitsPriors ? fittedPriors.beta : defaultBeta),
   });
   const withTopics = (nComponents: number): LdaRequest => {
     const { docTopicPrior = alphaSum / nComponents } = fixed;

@@ -16,13 +16,14 @@ import type { LdaFacts } from './saved.ts';
 
 export const defaultMaxIter = 100;
 export const defaultBeta = 0.01;
-/** Σ α without --doc-topic-prior. */
+/** Σ α if the priors are not fitted. */
 export const defaultAlphaSum = 10;
 /**
- * Texts with fewer `tokens` on average would be outweighed by that prior, and then no fixed priors suit them all. So they
- * start from a weak α, and fit α and β.
+ * Fixed priors outweigh short texts, and overfit a small corpus. So below either number of tokens they are fitted, from
+ * `fittedPriors`. On a large corpus of long texts, fitting makes the topics less coherent.
  */
-export const shortTexts = { tokens: 50, alphaSum: 1, optimizeInterval: 10 } as const;
+export const minFixedPriorTokens = { ofText: 50, ofCorpus: 200_000 } as const;
+export const fittedPriors = { alphaSum: 5, beta: 0.1, optimizeInterval: 10 } as const;
 const maxTopics = 1_000_000;
 /** Approximate bytes per token in a window: its position, its topic, and its share of a document. */
 const windowTokenBytes = 16;
@@ -57,9 +58,12 @@ export const options = {
   nComponents: orAuto(integer('number of topics', { default: 100, min: 2, max: maxTopics })),
   docTopicPrior: {
     ...priors.docTopicPrior,
-    defaultText: `${defaultAlphaSum} / topics; for short texts, fitted from ${shortTexts.alphaSum} / topics`,
+    defaultText: `${defaultAlphaSum} / topics; for short or few texts, fitted from ${fittedPriors.alphaSum} / topics`,
   },
-  topicWordPrior: dataDependent(priors.topicWordPrior, `${defaultBeta}`),
+  topicWordPrior: dataDependent(
+    priors.topicWordPrior,
+    `${defaultBeta}; for short or few texts, fitted from ${fittedPriors.beta}`,
+  ),
   parallel: choice('no effect: words are always rotated between hosts', ['rotation', 'server']),
   sampler: choice(
     'sampler; exact: collapsed Gibbs; mh: Metropolis-Hastings, for documents with many topics',
@@ -68,7 +72,7 @@ export const options = {
   optimizeInterval: integer(
     'iterations between updates of the priors α (per topic) and β; 0: keep them fixed',
     {
-      defaultText: `${shortTexts.optimizeInterval} for short texts, unless a prior is given; else 0`,
+      defaultText: `${fittedPriors.optimizeInterval} for short or few texts, unless a prior is given; else 0`,
       min: 0,
       max: 1e9,
     },
