@@ -12,7 +12,7 @@ import { storeLabel } from './labels';
 import { isFiniteF32, subtractOffset } from './number';
 import { loadPair, maxLane, minLane, sumLanes } from './pairs';
 import {
-  AS_DATE, AS_ID, AS_LABEL, AS_NUMBER_LABEL, AS_PART, AS_ROW, AS_SINCE, AS_TEXT, AS_WORDS, EVERY_TEXT, INCOMPLETE, KEEPS_NA, MEANING, NOT_DATA,
+  AS_ABSENT, AS_DATE, AS_ID, AS_LABEL, AS_NUMBER_LABEL, AS_PART, AS_ROW, AS_SINCE, AS_TEXT, AS_WORDS, EVERY_TEXT, INCOMPLETE, KEEPS_NA, MEANING, NOT_DATA,
   ONE_HOT, ONLY_PLAIN, PLAN, SHIFTED, SKIP, UNLABELLED, UNREADABLE, ZONED, findZone, interpretText, parsesCells,
 } from './plan';
 import { findKnownText, prefetchKnownTexts } from './table';
@@ -304,6 +304,11 @@ function tallyAllValues(rows: i32, tally: usize): bool {
   return minLane(least) > -3e38 && maxLane(largest) < 3e38;
 }
 
+function readAbsent(rows: i32, tally: usize, values: usize): void {
+  for (let row = 0; row < rows; row++) store<f64>(values + (<usize>row << 3), NaN);
+  tallyAt(tally).values = <u32>values;
+}
+
 function areBytes(rows: i32, values: usize): bool {
   for (let row = 0; row < rows; row++) {
     const v = <f32>load<f64>(values + (<usize>row << 3));
@@ -471,6 +476,7 @@ export function table_encode(
       tallyAt(tally).maximum = -Infinity;
       if (operation == SKIP || operation == AS_ID || operation == AS_WORDS) continue;
       if (operation == AS_ROW) markNonData(rows, column, record, table, effects);
+      else if (operation == AS_ABSENT) readAbsent(rows, tally, own);
       else if (operation == AS_PART || operation == AS_SINCE) readDateFeature(rows, column, field, step, tallies, tally, own);
       else if (operation == AS_LABEL) {
         readClasses(rows, column, field, step, record, table, gaps, meanings, lines, state, labels, labelsMax, labelBytesMax, target);

@@ -65,6 +65,8 @@ import { stateAt } from './state';
 @binding export const AS_SINCE: i32 = 9;
 /** The line is not a data row if this cell has one of the texts registered with table_know. */
 @binding export const AS_ROW: i32 = 10;
+/** The file lacks the output column, so it is missing in every row. No cell is read. */
+@binding export const AS_ABSENT: i32 = 11;
 @binding export const PLAN: usize = 32;
 
 /** For AS_LABEL: every marker of missing values is a class, or only NA is. */

@@ -148,6 +148,26 @@ test('a training that began before counts were divided ends at the model of that
     assert.is((await resume(line, directory)).modelHash.slice(0, 8), 'd7ab4d82');
   }));
 
+test('a training that 2.0.0 began with margins of the first class keeps their sign', () =>
+  withFolder(async (folder) => {
+    const [data, directory] = [join(folder, 'data.csv'), join(folder, 'state')];
+    const writeRows = (sign: number) => {
+      const rows = upTo(60).map((i) => [
+        i % 7,
+        sign * (i % 5),
+        i % 5 > 3 - (i % 2) ? 'bad' : 'good',
+      ]);
+      writeFileSync(data, ['x,m,y', ...rows].join('\n'));
+    };
+    const line = `boosting ${data} --base-margin m --n-estimators 3 --consistency bsp`;
+    writeRows(-1);
+    const { objective } = await resume(line, directory);
+    writeRows(1);
+    assert.is.not((await resume(line, directory)).objective, objective);
+    await beginBefore('fixedMargins', line, directory);
+    assert.is((await resume(line, directory)).objective, objective);
+  }));
+
 test('a training that began before inner splits followed groups keeps its split', () =>
   withFolder(async (folder) => {
     const data = join(folder, 'data.csv');

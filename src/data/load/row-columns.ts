@@ -13,7 +13,7 @@ import {
 } from '../../engine/dataset/rows/row-values.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { type Samples, listedExposure } from '../../engine/dataset/dataset.ts';
-import type { NumberColumn } from '../../engine/dataset/schema.ts';
+import { absentValue, type NumberColumn } from '../../engine/dataset/schema.ts';
 import { sumBy } from '../../base/lists.ts';
 import {
   loadColumn,
@@ -40,7 +40,7 @@ type RowColumnContext = { readonly arena: Arena; readonly gather: Gather };
 
 const allZeroRule = 'all sample weights are 0; at least one must be positive';
 
-const isPositive = (value: number) => value > 0 && value < Infinity;
+const isPositive = (value: number) => value > 0 && value < Infinity && value !== absentValue;
 
 function listPositiveRows(values: Float32Array | Float64Array): Int32Array {
   const rows = new Int32Array(values.length);
@@ -86,7 +86,7 @@ function describeInvalid(
   const { isValid, kind } = valueRules[option];
   const row = values.findIndex((value) => !isValid(value));
   if (row < 0) return undefined;
-  const actual = Number.isNaN(values[row]) ? 'has none' : `has ${values[row]}`;
+  const actual = [NaN, absentValue].includes(values[row]!) ? 'has none' : `has ${values[row]}`;
   const rule = `each row needs a ${kind} number`;
   return msg`--${option} ${name}: row ${(rowNumbers?.[row] ?? first + row) + 1} ${actual}; ${rule}`;
 }
@@ -94,7 +94,7 @@ function describeInvalid(
 /** The weights of this host's rows; invalid ones are 0. */
 async function readWeights(arena: Arena, data: Samples, column: number): Promise<Float64Array> {
   const weights = new Float64Array(await loadColumn(arena, data, column));
-  for (let row = 0; row < weights.length; row++) if (!isWeight(weights[row]!)) weights[row] = 0;
+  for (let row = 0; row < weights.length; row++) if (!isPositive(weights[row]!)) weights[row] = 0;
   return weights;
 }
 
@@ -139,7 +139,7 @@ export function describeWeights({ weights }: Samples, dropped: number): string[]
   ];
 }
 
-/** Sets a column to 0. In later data it is optional, and 0 where missing; or `required`, and NaN where a cell is missing. */
+/** Sets a column to 0. In later data it is optional, and `absentValue` where missing; or `required`, and NaN where a cell is missing. */
 async function reserveColumn(
   arena: Arena,
   data: Samples,

@@ -24,6 +24,8 @@ export type FieldMapping = {
     /** Rows without a value of this feature are left out. */
     readonly needed?: boolean;
   }[];
+  /** The output columns of optional numbers that the file lacks. They are missing in every row. */
+  readonly absent?: readonly number[];
   readonly label?: LabelPlan | undefined;
   readonly locale: TableLocale;
   /** The word table of each text column, by field. */

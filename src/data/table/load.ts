@@ -36,7 +36,7 @@ import {
 import { updateLastDates } from './extend-schema.ts';
 import { assignRecords, buildKnownTask, encodePlan, listFieldNeeds } from './plan.ts';
 import { listCodeSpellings } from './codes.ts';
-import { columnNames, type Schema } from '../../engine/dataset/schema.ts';
+import { columnNames, getImputedValue, type Schema } from '../../engine/dataset/schema.ts';
 import { createTablePlans, asCsvShape } from './profile.ts';
 import { inferSchema, applySchema, type TableSchemaPlan } from './infer-schema.ts';
 import { takeTargets, countFeatureColumns, previewWithTargets } from './targets.ts';
@@ -63,7 +63,7 @@ async function imputeMissing(
   const means = arena.allocate(columns * 4);
   arena.f32.fill(NaN, means / 4, means / 4 + columns);
   for (const feature of schema.features) {
-    if ('mean' in feature) arena.f32[means / 4 + feature.to] = feature.mean ?? NaN;
+    if ('mean' in feature) arena.f32[means / 4 + feature.to] = getImputedValue(feature);
   }
   const steps = blocks.map(({ rows, nonzeros: n, x, index, value }): KernelStep => {
     if (stride === 0) return { op: 'table_fill_entries', n, means, index, value };
@@ -151,6 +151,17 @@ export async function planRows(
   }));
 }
 
+/** An exposure that the file lacks must not read as 0. The column of the weights is cleared anyway. */
+function listAbsentColumns(
+  { mapping, schema }: Pick<TableSchemaPlan, 'mapping' | 'schema'>,
+  weightColumn: number | undefined,
+): number[] {
+  return schema.features
+    .filter(({ kind, aside, to }) => kind === 'number' && aside === true && to !== weightColumn)
+    .map(({ to }) => to)
+    .filter((to) => !mapping.features.some(({ feature }) => feature.to === to));
+}
+
 /** Builds the parse plans for the rows. `labelled`: rows without a label are dropped. */
 async function createRowPlans(
   session: Session,
@@ -202,7 +213,8 @@ async function createRowPlans(
   const sharesOnes = options.sharesOnes === true && options.sparse && !isWeighed;
   const ones = sharesOnes ? createOnesPool(session.arena) : undefined;
   const rows = { columns, stride, labelled, gaps, exactCount, remainderColumns, ones } as const;
-  const plans = await planRows(session, probes, mapping, rows);
+  const absent = listAbsentColumns({ mapping, schema }, like?.weightColumn);
+  const plans = await planRows(session, probes, { ...mapping, absent }, rows);
   return { plans, labelled };
 }
 
@@ -359,7 +371,8 @@ async function readRows(
   const hasMeans = schema.features.some((feature) => 'mean' in feature);
   if (form.storage !== 'u8' && !plain && hasMeans) await imputeMissing(session, resident, schema);
   // Sort each row's entries: they come in the file's column order, which can differ between files.
-  if (sparse && (known?.named === true || hasWords(training)))
+  const isReordered = known?.named === true || known?.features.some(({ aside }) => aside);
+  if (sparse && (isReordered || hasWords(training)))
     await session.steps(blocks.map((block) => ({ op: 'csr_sort_rows', ...block })));
   await applyTfIdf(session, resident, schema);
   const lacking = labelled || targets ? describeTarget(training) : undefined;

@@ -44,6 +44,7 @@ import {
   PARSED,
   SIGNED,
   ANY_DATE,
+  AS_ABSENT,
   AS_DATE,
   AS_ID,
   AS_LABEL,
@@ -260,18 +261,19 @@ function encodeFormCells(
 
 /**
  * Numbers the records of a plan: one per field, then one per additional feature of a field. `rows`: by field, the
- * records that detect lines to drop.
+ * records that detect lines to drop. `absent`: those of the columns that the file lacks.
  */
 export function assignRecords(
   fields: number,
-  { features, noRows }: Pick<FieldMapping, 'features' | 'noRows'>,
+  { features, noRows, absent = [] }: Pick<FieldMapping, 'features' | 'noRows' | 'absent'>,
 ) {
   const seen = new Set<number>();
   let count = fields;
   const nextRecord = (field: number) => (seen.size < seen.add(field).size ? field : count++);
   const featureRecords = features.map(({ field }) => nextRecord(field));
   const rows = new Map([...(noRows?.keys() ?? [])].map((field) => [field, count++]));
-  return { features: featureRecords, rows, count };
+  const absentRecords = new Map(absent.map((to) => [to, count++]));
+  return { features: featureRecords, rows, absent: absentRecords, count };
 }
 
 /** The plan cells for a feature that is derived from part of a cell. */
@@ -365,6 +367,7 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
     }
   }
   for (const [field, record] of records.rows) set(field, [AS_ROW], record);
+  for (const [to, record] of records.absent) set(0, [AS_ABSENT, to, 0, -1], record);
   return appendZones(cells, placing);
 }
 
@@ -390,7 +393,7 @@ export function listFieldNeeds(fields: number, plan: Int32Array): Uint8Array {
     let [some, all] = [0, types];
     for (let next = field + 1; next > 0; next = plan[next * PLAN_CELLS - 1]!) {
       const record = plan.subarray((next - 1) * PLAN_CELLS, next * PLAN_CELLS);
-      if (record[0] === SKIP) continue;
+      if (record[0] === SKIP || record[0] === AS_ABSENT) continue;
       const need = findRecordNeed(record);
       [some, all] = [some | need, all & need];
     }

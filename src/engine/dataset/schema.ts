@@ -85,6 +85,15 @@ export type CellFormat = {
   readonly calendar?: true;
 };
 
+/** Stands for a missing cell of an optional column that is `aside`. Unlike NaN it leaves a dot product alone, and unlike 0 no table has it. */
+export const absentValue = 2 ** -100;
+
+/** What a missing cell of the feature becomes; NaN if it stays missing. */
+export function getImputedValue(feature: FeatureColumn): number {
+  const { mean = NaN, aside } = feature as NumberColumn;
+  return aside === true && mean === 0 ? absentValue : mean;
+}
+
 /** A column that becomes one number. Missing cells get its mean, or stay NaN without a mean. */
 export type NumberColumn = FeatureBase & {
   readonly kind: 'number' | 'date' | 'truth';

@@ -14,6 +14,7 @@ import { listCodeSpellings } from '../../data/table/codes.ts';
 import {
   sourceColumnName,
   getDecimalSeparator,
+  getImputedValue,
   type CategoryColumn,
   type CodeColumn,
   type FeatureColumn,
@@ -60,7 +61,7 @@ function createNumberWriter(
   { toText, codes }: TextRules,
 ): CellWriter {
   const { kind, name, to, missing, part } = feature;
-  const mean = ('mean' in feature ? feature.mean : undefined) ?? NaN;
+  const mean = getImputedValue(feature);
   const { offset, thresholds } = feature as NumberColumn;
   const { otherCode = NaN } = feature as CodeColumn;
   const round = thresholds && createRounder(thresholds);

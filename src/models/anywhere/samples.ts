@@ -102,9 +102,9 @@ export function readMargins(
 ): number[] | undefined {
   const { baseMargin: given, exposure } = (options ?? {}) as RowOptions;
   if (exposure !== undefined) {
-    if (at < 0 && exposure > 0 && given === undefined) return [Math.log(exposure)];
+    if (at < 0 && exposure >= 0 && given === undefined) return [Math.log(exposure)];
     throw configError(
-      'exposure is a positive number, for a model that was fitted with a list',
+      'exposure is a non-negative number, for a model that was fitted with a list',
       exposure,
     );
   }

@@ -19,7 +19,11 @@ import {
 import { lowerBound } from '../../base/lists.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 import { findWeightColumn } from '../../data/preprocessing.ts';
-import type { FeatureColumn, WordsColumn } from '../../engine/dataset/schema.ts';
+import {
+  getImputedValue,
+  type FeatureColumn,
+  type WordsColumn,
+} from '../../engine/dataset/schema.ts';
 import type { SampleFacts } from '../core/model/facts.ts';
 import { plainMembers } from './plain-members.ts';
 import { identifyFeature, listInputColumns } from './shared-features.ts';
@@ -90,7 +94,7 @@ class ColumnRoutes {
       });
       return;
     }
-    const mean = ('mean' in own ? own.mean : undefined) ?? NaN;
+    const mean = getImputedValue(own);
     const isOneHot = own.kind === 'category';
     // A month or an hour has the same index in every schema.
     const indices = 'categories' in own && !own.part ? indexCategories(own.categories) : undefined;

@@ -1,5 +1,6 @@
 // Predicts one row with an ensemble in the caller's thread; predict.ts does the same for many rows.
 import { applyThreshold } from '../metrics/positive-class.ts';
+import { toExposure } from '../core/predict/exposure.ts';
 import { sortColumns, type EncodedRow } from '../core/predict/sparse-row.ts';
 import { createCombiner } from './combine.ts';
 import { createMemberEncoder } from './member-columns.ts';
@@ -40,7 +41,7 @@ function listEntries(x: EncodedRow, { scale, hasRemainders }: EnsembleFacts) {
 
 /** The offsets in the columns that bypass the transformer of a pipeline. */
 function readOffsets({ baseMargin, exposure = -1 }: EnsembleFacts, x: ArrayLike<number>) {
-  if (exposure >= 0) return { exposure: x[exposure]! > 0 ? x[exposure] : 1 };
+  if (exposure >= 0) return { exposure: toExposure(x[exposure]) };
   const { column } = baseMargin ?? {};
   return column === undefined ? undefined : { baseMargin: [column].flat().map((at) => x[at]!) };
 }

@@ -45,7 +45,7 @@ export type EnsembleContext = {
 };
 
 /** What the evaluation and the printing of predicted numbers need. */
-type NumberTraits = Pick<NumberPredictions, 'loss' | 'offsetDigits' | 'exposures'>;
+type NumberTraits = Pick<NumberPredictions, 'loss' | 'offsetDigits' | 'exposures' | 'hasRates'>;
 
 type MemberResult = {
   readonly readRow: (row: number) => RowOutput;
@@ -124,11 +124,12 @@ async function predictMember(
   const readRow = createRowOutputs(predictions);
   if (scores) return { readRow: (row) => ({ ...readRow(row), scores: scores[row] }) };
   if (predictions.kind !== 'numbers') return { readRow };
-  const { loss, offsetDigits, exposures } = predictions;
+  const { loss, offsetDigits, exposures, hasRates } = predictions;
   const traits = {
     ...(loss && { loss }),
     ...(offsetDigits !== undefined && { offsetDigits }),
     ...(exposures && { exposures: exposures.slice() }),
+    ...(hasRates && { hasRates }),
   };
   return { readRow, traits };
 }
@@ -155,7 +156,7 @@ async function encodeMember(
 
 /** The offsets for the members that take a list: those of the rows, or of the columns that bypass a transformer. */
 async function loadOffsets(arena: Arena, data: Samples, { baseMargin, exposure }: EnsembleFacts) {
-  const exposures = exposure === undefined ? undefined : readExposures(arena, data, exposure);
+  const { exposures } = exposure === undefined ? {} : readExposures(arena, data, exposure);
   const values = baseMargin
     ? await loadBaseMargins(arena, data, baseMargin)
     : exposures && Float64Array.from(exposures, Math.log);
@@ -230,7 +231,18 @@ async function predictPart(
     scores?.set(output.scores!, row * classes.length);
   });
   await runCooperatively(combining, context.session.signal);
-  if (classes.length === 0) return { kind: 'numbers', values, ...mergeTraits(facts, results) };
+  if (classes.length === 0) {
+    const hasRates =
+      results.some((result) => result?.traits?.hasRates) ||
+      (facts.exposure !== undefined &&
+        readExposures(context.session.host.arena, data, facts.exposure).hasRates);
+    return {
+      kind: 'numbers',
+      values,
+      ...mergeTraits(facts, results),
+      ...(hasRates && { hasRates }),
+    };
+  }
   const shares = { ...(probabilities && { probabilities }), ...(scores && { scores }) };
   return { kind: 'classes', classes, best: Int32Array.from(values), ...shares };
 }

@@ -1,5 +1,6 @@
 // Scores of one row by a linear model, in the caller's thread: x·w + b for each column of weights.
 import { computeIntervalBounds, type ErrorInterval } from '../core/predict/error-interval.ts';
+import { toExposure } from '../core/predict/exposure.ts';
 import type { Tensors } from '../store/tensors.ts';
 import type { EncodedRow } from '../core/predict/sparse-row.ts';
 import { isLogarithmic, type RegressionLoss } from '../metrics/losses.ts';
@@ -21,7 +22,7 @@ type ScoringMetadata = {
 
 /** The prediction for a score. `exposure`: that of the row, if it has one. */
 export function scoreToPrediction({ loss }: ScoringMetadata, score: number, exposure = 1): number {
-  return isLogarithmic(loss) ? (exposure > 0 ? exposure : 1) * Math.exp(score) : score;
+  return isLogarithmic(loss) ? exposure * Math.exp(score) : score;
 }
 
 /** Returns a function for the prediction interval of a single row, or undefined if the model has no interval. */
@@ -52,7 +53,8 @@ export function createLinearScorer(
       for (let k = 0; k < width; k++) scores[k]! += x * weights[j * width + k]!;
     }
     for (let k = 0; k < width; k++) scores[k]! += intercepts[k] ?? 0;
-    if (loss !== undefined) return [scoreToPrediction({ loss }, scores[0]!, row[exposure])];
+    if (loss !== undefined)
+      return [scoreToPrediction({ loss }, scores[0]!, toExposure(row[exposure]))];
     // A two-class model may store weights for the second class only.
     return classes.length > 0 && width === 1 ? [0, scores[0]!] : scores;
   };

@@ -33,8 +33,8 @@ export const isLogarithmic = (loss: RegressionLoss | undefined): loss is Logarit
 
 function tweedie(y: number, mean: number, power: number): number {
   const [p, q] = [1 - power, 2 - power];
-  const labelTerm = y > 0 ? y ** q / (p * q) : 0;
-  return 2 * (labelTerm - (y * mean ** p) / p + mean ** q / q);
+  const labelTerm = y > 0 ? y ** q / (p * q) - (y * mean ** p) / p : 0;
+  return 2 * (labelTerm + mean ** q / q);
 }
 
 export const computePoissonDeviance = (y: number, predicted: number): number =>

@@ -1,5 +1,6 @@
 // Evaluates trees for one row in the caller's thread; assembly/trees/walk.ts does the same for many rows.
 import { computeIntervalBounds, type Bounds } from '../core/predict/error-interval.ts';
+import { toExposure } from '../core/predict/exposure.ts';
 import type { Tensors } from '../store/tensors.ts';
 import { findBin, readEncodings, type Encoding } from './encodings.ts';
 import {
@@ -132,10 +133,10 @@ function equalizeTies(scores: readonly number[], link: TreesMetadata['link']): n
 /** Returns a function that converts the sums of a row's trees, its exposure and its base margins to what `createTreeScorer` gives. */
 export function createSumConverter({ trees, link, offset, classes }: TreesMetadata) {
   const inverseLink = getInverseLink(link);
-  return (ofTrees: readonly number[], exposure = 1, margins?: Row): number[] => {
+  return (ofTrees: readonly number[], exposure: number | undefined, margins?: Row): number[] => {
     const sums = margins ? ofTrees.map((sum, k) => sum + margins[k]!) : ofTrees;
     if (classes.length === 0) {
-      const factor = exposure > 0 ? exposure : 1;
+      const factor = toExposure(exposure);
       return [factor * inverseLink(offset + sums[0]! / (link === 'votes' ? trees : 1))];
     }
     if (link === 'votes') return sums.map((votes) => Math.log(votes / trees));

@@ -45,11 +45,10 @@ function readOffsetInput(
   { host }: Session,
   { facts }: TrainedModel<TreesMetadata>,
   data: Samples,
-): Pick<ScoreInput, 'exposures' | 'margins'> {
+): Pick<ScoreInput, 'margins'> & ReturnType<typeof readExposures> {
   if (data.hasResidualLabels) return {};
   if (facts.link !== 'exp') return { margins: data.offsets ?? 0 };
-  const exposures = readExposures(host.arena, data, facts.exposure);
-  return exposures ? { exposures } : {};
+  return readExposures(host.arena, data, facts.exposure);
 }
 
 /** Quality of a ranking: the mean NDCG of its groups. */

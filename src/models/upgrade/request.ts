@@ -15,7 +15,7 @@ import {
 } from './factors.ts';
 import { upgradeNet } from './nets.ts';
 import { upgradeLda } from './topics.ts';
-import { listSharedSettings, upgradeRows } from './shared.ts';
+import { hadNegatedMargins, listSharedSettings, upgradeRows } from './shared.ts';
 import { upgradeBoosting, upgradeForest } from './trees.ts';
 import type { OldCheckpoint, Upgrade, Upgrader } from './upgrade.ts';
 
@@ -84,6 +84,7 @@ export async function upgradeRequest(
   return {
     ...request,
     ...(old.predates('addedColumns') && request.from && { keepsScales: true }),
+    ...((await hadNegatedMargins(session, data, old)) && { negatesMargins: true }),
     data,
     replayed: isEmpty
       ? replayed

@@ -2,6 +2,7 @@
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { keepCounts } from '../core/holdout/divide-counts.ts';
 import type { Session, TrainRequest } from '../core/model.ts';
+import { clearCorrelation, correlateMargins } from '../core/prepare/base-margin.ts';
 import { measureLabelScale } from '../core/prepare/label-scaling.ts';
 import type { OldCheckpoint, Upgrade } from './upgrade.ts';
 
@@ -22,6 +23,14 @@ export function upgradeRows({ data, options }: TrainRequest<Dataset>, old: OldCh
     ...(groups && options['task'] === 'ranking' && { groups }),
     ...(weights && { weights: { ...weights, scope } }),
   } satisfies Samples;
+}
+
+/** 2.0.0 took margins for the log odds of the positive class, unless they clearly rose with the other. */
+export async function hadNegatedMargins(session: Session, data: Dataset, old: OldCheckpoint) {
+  const wasGuessed = old.predates('fixedMargins') && !old.predates('dividedCounts');
+  if (!wasGuessed || data.kind !== 'samples') return false;
+  const correlation = await correlateMargins(session, data);
+  return correlation !== undefined && !(correlation > clearCorrelation);
 }
 
 /** Huber's δ was the scale of the labels. */

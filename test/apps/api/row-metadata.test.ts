@@ -119,6 +119,49 @@ test('exposures and margins pass through pipelines and ensembles, in every way t
   }
 });
 
+test('an exposure of 0 predicts 0, a negative one is refused, and a missing one is a rate that is not scored', async () => {
+  const scale = (last) => P.makePipeline(new P.StandardScaler(), last);
+  const vote = (member) => new P.VotingRegressor([['only', member]], one);
+  const options = { ...one, exposure: 'years' };
+  const linear = new P.PoissonRegressor(options);
+  for (const estimator of [
+    linear,
+    new P.TweedieRegressor({ ...options, power: 1.5 }),
+    new P.GradientBoostingRegressor({ ...options, loss: 'poisson', nEstimators: 3 }),
+    vote(linear),
+    scale(linear),
+    vote(scale(linear)),
+  ]) {
+    const model = await copyModel(await estimator.fit(policies, 'claims'));
+    const rate = model.predictOne({ power: 1, years: 1 });
+    const rows = [0, null, 2].map((years) => ({ power: 1, years, claims: years ?? 1 }));
+    const expected = [0, rate, 2 * rate];
+    assertClose(await model.predict(rows), expected);
+    assertClose((await model.predict([...rows, ...policies])).slice(0, 3), expected);
+    assertClose(
+      rows.map((row) => model.predictOne(row)),
+      expected,
+    );
+    const negative = { power: 1, years: -1 };
+    for (const predict of [() => model.predict([negative]), () => model.predictOne(negative)])
+      assert.match(await captureRefusal(predict), /ERR_DATA.*must not be negative/);
+    assert.ok(Number.isFinite((await model.score([rows[0], ...policies], 'claims')).deviance));
+    const lacking = policies.map(({ power, claims }) => ({ power, claims }));
+    for (const X of estimator === linear ? [lacking, [...policies, rows[1]]] : [lacking])
+      assert.match(await captureRefusal(() => model.score(X, 'claims')), /ERR_DATA.*is a rate/);
+  }
+  const [X, y] = [
+    [[0], [1], [2]],
+    [1, 2, 4],
+  ];
+  const fit = (exposure: number[]) => new P.PoissonRegressor(one).fit(X, y, { exposure });
+  const model = await fit([1, 2, 1]);
+  assert.is((await model.predict(X, { exposure: [0, 1, 1] }))[0], 0);
+  assert.is(model.predictOne([1], { exposure: 0 }), 0);
+  assert.match(await captureRefusal(() => model.score(X, y)), /ERR_DATA.*is a rate/);
+  assert.match(await captureRefusal(() => fit([1, 0, 1])), /ERR_DATA.*positive exposure/);
+});
+
 test('table.columns need not list the columns of the metadata', async () => {
   for (const role of ['sampleWeight', 'exposure', 'baseMargin']) {
     const fit = (table: object) =>
@@ -141,21 +184,22 @@ test('the folds around a search keep the groups that it names', async () => {
   );
 });
 
-test('a margin is about the positive class, and the scores of decisionFunction serve as margins', async () => {
-  const flipped = loans.map((row) => ({ ...row, score: -row.score }));
+test('a margin is the log odds of the second class, whatever the rows and the positive class are', async () => {
   for (const estimator of [
     new P.LogisticRegression({ ...one, baseMargin: 'score' }),
     new P.GradientBoostingClassifier({ ...one, baseMargin: 'score', nEstimators: 3 }),
-  ]) {
-    const fit = (positive: string, rows) => estimator.clone({ positive }).fit(rows, 'status');
-    const expected = (await (await fit('good', flipped)).predictProba(flipped)).flat();
-    for (const rows of [loans, flipped]) {
-      const model = await copyModel(await fit('bad', rows));
-      assertClose((await model.predictProba(rows)).flat(), expected);
-      assertClose(model.predictProbaOne(rows[0]), expected.slice(0, 2));
-      assertClose([sigmoid((await model.decisionFunction(rows))[0]!)], [expected[1]!]);
-    }
-  }
+  ])
+    for (const positive of ['bad', 'good'])
+      for (const factor of [-1, 0, 1]) {
+        const rows = loans.map((row) => ({ ...row, score: factor * row.score }));
+        const model = await estimator.clone({ positive }).fit(rows, 'status');
+        const pair = [0, 1].map((score) => ({ debt: 0, score }));
+        const [low, high] = await model.decisionFunction(pair);
+        assertClose([high - low], [1]);
+        assertClose([model.predictProbaOne(pair[1])[1]], [sigmoid(high)]);
+        const isWarned = model.summary.notes.some((text) => text.includes('rises with "bad"'));
+        assert.is(isWarned, positive === 'bad' && factor === 1);
+      }
 });
 
 test('a monotone constraint is about the positive class, also if an ensemble names it', async () => {

@@ -7,6 +7,7 @@ import { cellCost, mapInSteps, type Steps } from '../../../base/steps.ts';
 import { toNumber, type DriverValue } from '../../../data/cells/values.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
 import { splitColumnNames } from '../../../data/load/sample-options.ts';
+import { toExposure } from '../../../models/core/predict/exposure.ts';
 import { estimatorInfos } from '../estimators/estimator-info.ts';
 import { isLibraryModel } from '../fitted/library-model.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
@@ -119,11 +120,14 @@ export function* readMetadata(
   });
 }
 
-/** The offsets of a prediction as lists: those of the call, or else of `columns`. A row without an exposure gets a rate. */
+/**
+ * The offsets of a prediction as lists: those of the call, or else of `columns`. A row without an exposure gets a rate.
+ * @throws ERR_DATA for a negative exposure
+ */
 export function* readOffsets(X: unknown, columns: MarginOptions, call?: MarginOptions) {
   const { exposure: name, ...others } = pickColumns(X, columns);
   const cells = name ? yield* readValues(X as Data, name, 'exposure') : undefined;
-  const exposure = cells?.map((cell) => (toNumber(cell) > 0 ? toNumber(cell) : 1));
+  const exposure = cells?.map((cell) => toExposure(toNumber(cell)));
   return yield* readMetadata(X, { ...others, exposure, ...pickMetadata(call, isOffset) });
 }
 

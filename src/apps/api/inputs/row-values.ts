@@ -132,8 +132,8 @@ export const parseWeights = (list: ArrayLike<unknown>): Float64Array =>
 const parseExposures = (list: ArrayLike<unknown>) =>
   parseNumbers(
     list,
-    (exposure) => Math.fround(exposure) > 0 && Math.fround(exposure) < Infinity,
-    (row) => `the exposure of row ${row} must be a positive number`,
+    (exposure) => exposure >= 0 && Math.fround(exposure) < Infinity,
+    (row) => `the exposure of row ${row} must be a non-negative number`,
   );
 
 /** The columns that `baseMargin` names, as the text of the option; undefined if it has numbers, which may be texts too. */

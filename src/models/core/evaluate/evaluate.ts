@@ -15,6 +15,7 @@ import {
 import { averageMetrics } from '../../metrics/compare.ts';
 import type { Model, Session, TrainedModel, SharedFacts } from '../model.ts';
 import type { Metrics } from '../options/options.ts';
+import { refuseRates } from '../predict/exposure.ts';
 import { joinPredictions, type Predictions } from '../predict/predictions.ts';
 import { readTrueLabels } from '../prepare/read-labels.ts';
 import { countWeights, weightOf } from '../prepare/sample-weights.ts';
@@ -199,8 +200,11 @@ export async function evaluateModel<Data extends Dataset>(
     return { metrics: await model.evaluate(session, trained, rows as Data) };
   }
   const local = await fetchLocalModel(session, model, trained, data);
-  const predict = (localSession: Session, part: Dataset) =>
-    predictRows(localSession, model, local, part as Data, { probabilities: !hooks.isBrief });
+  const predict = async (localSession: Session, part: Dataset) => {
+    const options = { probabilities: !hooks.isBrief };
+    const predictions = await predictRows(localSession, model, local, part as Data, options);
+    return predictions.kind === 'numbers' && predictions.hasRates ? refuseRates() : predictions;
+  };
   // Ratings have no report.
   const report = await computeReport(session, data as Samples | Corpus, predict, hooks);
   const needsModelMetrics = report === undefined || data.kind === 'corpus';

@@ -45,7 +45,7 @@ export type BaseMargin = {
   /** The link is the identity, and the model has learned the labels minus the margins. */
   readonly shiftsLabels?: true;
   readonly isLogarithm?: true;
-  /** The margins are the log odds of the first of two classes, so they are subtracted. */
+  /** The margins are the log odds of the first of two classes, so they are subtracted. Only models of 2.0.0 and their updates have it. */
   readonly isNegated?: true;
 };
 
@@ -67,7 +67,7 @@ export type SharedFacts = Partial<ColumnFacts & IdFacts> & {
   readonly image?: ImageShape;
   /** The column that had the sample weights. It is 0 in all data. */
   readonly weightColumn?: number;
-  /** The column with each row's exposure, or −1 for a list. For a row without an exposure, the prediction is a rate. */
+  /** The column with each row's exposure, or −1 for a list. For a row without an exposure, the prediction is a rate (predict/exposure.ts). */
   readonly exposure?: number;
   /** Present if every prediction needs the rows' base margins. */
   readonly baseMargin?: BaseMargin;

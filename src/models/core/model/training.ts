@@ -138,6 +138,8 @@ export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = A
   readonly hasNewClasses?: true;
   /** In a warm start: no scale of the saved model changes. */
   readonly keepsScales?: true;
+  /** For the checkpoint of a model with `BaseMargin.isNegated`. */
+  readonly negatesMargins?: true;
   /** Nothing reads the rows after the training, so a model that `consumesData` may keep them in place. */
   readonly isDataDisposable?: true;
   /** The caller, on a single host, needs the cluster of each row. */

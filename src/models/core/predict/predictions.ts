@@ -51,6 +51,8 @@ export type NumberPredictions = {
   readonly dated?: true;
   /** Exposures of the rows, for models of rates. */
   readonly exposures?: Float32Array;
+  /** Some rows lack their exposure, so their numbers are rates, which cannot be compared with labels. */
+  readonly hasRates?: true;
   readonly beside?: readonly ExtraColumn[];
 };
 
@@ -121,6 +123,7 @@ export function joinPredictions(
       values: all(values),
       ...(loss && { loss }),
       ...(dated && { dated }),
+      ...(numbers.some((part) => part.hasRates) && { hasRates: true }),
       ...(exposures.length > 0 && { exposures: concatArrays(exposures, Float32Array) }),
       ...(ends[0] && { ends: { percent: ends[0].percent, low: all(low), high: all(high) } }),
     };

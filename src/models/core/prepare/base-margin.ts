@@ -1,6 +1,7 @@
 // Base margins: a number for each raw score of a row, which is added to it in training and in every prediction.
 // `defineModel` wraps the models that have the option in this. The rows bring their margins as `Samples.offsets`, or in
-// the column that the saved model names, and a prediction without them is an error.
+// the column that the saved model names, and a prediction without them is an error. With two classes, a margin is the log odds
+// of the second, as `decisionFunction` gives them.
 //
 //   identity link   the model learns label − margin, and sees no margins; they are added to its predictions here
 //   other links     the model gets them as `Samples.offsets`, as it gets the logarithms of exposures
@@ -20,7 +21,7 @@ import { isUserCode } from '../options/forms.ts';
 import { text, withForm } from '../options/options.ts';
 import { hasLogLink } from '../options/regression-loss.ts';
 import { shiftNumbers } from '../predict/predictions.ts';
-import { storeFloats, viewOffsets } from './row-columns.ts';
+import { checkPositiveExposures, storeFloats, viewOffsets } from './row-columns.ts';
 import { readPositiveClass } from '../../metrics/positive-class.ts';
 import { readLabels } from './read-labels.ts';
 import { countWeights } from './sample-weights.ts';
@@ -132,7 +133,7 @@ function checkWidth({ classes, offsetWidth: width = 1 }: Samples): void {
     throwConfigError(
       classes.length === 0
         ? rule
-        : msg`${rule}: give the log odds of the positive class, or ${absentClassRemedy}`,
+        : msg`${rule}: give the log odds of ${classes.at(-1)}, or ${absentClassRemedy}`,
     );
   }
   if (width === classes.length) return;
@@ -190,16 +191,17 @@ function checkWarmStart({ baseMargin: saved }: SharedFacts, given: BaseMargin | 
 }
 
 /** So many standard errors show a correlation. */
-const clearCorrelation = 3;
+export const clearCorrelation = 3;
 
 /**
- * A margin of two classes is the log odds of the positive one. But `decisionFunction` always gives those of the second, and
- * must serve as margins too: they show by rising with that class. All hosts must call this.
+ * The correlation of the margins with the second of two classes, in standard errors. Undefined unless the first class is the
+ * positive one. All hosts must call this.
  */
-async function isOfFirstClass(session: Session, data: Samples, margin: BaseMargin) {
-  if (data.classes.length !== 2 || readPositiveClass(data) !== 0) return false;
+export async function correlateMargins(session: Session, data: Samples) {
+  const hasMargins = data.offsets !== undefined && (data.offsetWidth ?? 1) === 1;
+  if (!hasMargins || data.classes.length !== 2 || readPositiveClass(data) !== 0) return undefined;
   const { arena } = session.host;
-  const margins = await loadBaseMargins(arena, data, margin);
+  const margins = viewOffsets(arena, data)!;
   const [labels, weights] = [readLabels(arena, data), countWeights(arena, data)];
   const addRow = (sums: Float64Array) => (row: number) => {
     const [x, y] = [margins[row]!, labels[row]!];
@@ -210,7 +212,16 @@ async function isOfFirstClass(session: Session, data: Samples, margin: BaseMargi
   );
   const [n = 0, x = 0, y = 0, xx = 0, xy = 0] = total;
   const correlation = (n * xy - x * y) / Math.sqrt((n * xx - x * x) * (n - y) * y);
-  return !(correlation * Math.sqrt(n) > clearCorrelation);
+  return correlation * Math.sqrt(n);
+}
+
+/** Another program's scores tend to be those of the positive class. */
+async function warnOfReversedMargins(session: Session, data: Samples): Promise<void> {
+  if (!(((await correlateMargins(session, data)) ?? 0) < -clearCorrelation)) return;
+  const [first, second] = data.classes as [string, string];
+  session.warn(
+    msg`--base-margin is the log odds of "${second}", but rises with "${first}": if it is that class's log odds, negate it`,
+  );
 }
 
 function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
@@ -219,12 +230,12 @@ function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
     if (saved !== undefined) checkWarmStart(saved, given);
     if (saved?.exposure === listedExposure && request.data.exposureColumn === undefined)
       throwConfigError('a warm start needs exposures, like the training of its model');
+    checkPositiveExposures(session.host.arena, request);
     if (given === undefined) return model.train(session, request);
     checkTraining(request);
     checkWidth(request.data);
-    const isNegated = saved
-      ? saved.baseMargin!.isNegated
-      : await isOfFirstClass(session, request.data, given);
+    const isNegated = saved ? saved.baseMargin!.isNegated : request.negatesMargins;
+    if (!isNegated && !request.isTrial) await warnOfReversedMargins(session, request.data);
     const baseMargin: BaseMargin = { ...given, ...(isNegated && { isNegated }) };
     const [{ arena }, { arrived }] = [session.host, session];
     const prepare = async (rows: Samples, subject?: string) => {

@@ -1,10 +1,14 @@
 // Columns that describe the rows but are not features, such as a row's weight or exposure. Models do not
 // learn from them, and later files may lack them.
+import { SystemError } from '../../../base/errors.ts';
 import { type Samples, listedExposure } from '../../../engine/dataset/dataset.ts';
 import type { SamplesOptions } from '../../../data/load/sample-options.ts';
 import { readColumn } from '../../../engine/dataset/rows/columns.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import type { TrainRequest } from '../model.ts';
 import { countLocalRows } from '../parallel/rows.ts';
+import { isAbsentExposure, toExposure } from '../predict/exposure.ts';
+import type { NumberPredictions } from '../predict/predictions.ts';
 
 /** Options that name such a column. */
 const options = { weights: 'sample-weight', exposure: 'exposure', 'base-margin': 'base-margin' };
@@ -32,18 +36,35 @@ export function viewOffsets({ f64 }: Arena, data: Samples): Float64Array | undef
 
 /**
  * The factors of the predictions of a model with a log link: from the rows' offsets, or else from its exposure `column`.
- * A row without an exposure gets 1, so that its prediction is a rate.
+ * @throws ERR_DATA for a negative exposure
  */
 export function readExposures(
   arena: Arena,
   data: Samples,
   column?: number,
-): Float32Array | undefined {
+): Pick<NumberPredictions, 'exposures' | 'hasRates'> {
   const offsets = viewOffsets(arena, data);
-  if (offsets) return new Float32Array(offsets.length).map((_, row) => Math.exp(offsets[row]!));
-  return column === undefined || column === listedExposure
-    ? undefined
-    : readColumn(arena, data, column).map((x) => (x > 0 ? x : 1));
+  if (offsets)
+    return { exposures: new Float32Array(offsets.length).map((_, row) => Math.exp(offsets[row]!)) };
+  if (column === undefined) return {};
+  if (column === listedExposure) return { hasRates: true };
+  const cells = readColumn(arena, data, column);
+  return {
+    exposures: cells.map(toExposure),
+    ...(cells.some(isAbsentExposure) && { hasRates: true }),
+  };
+}
+
+/** A list of exposures may have 0 for a prediction, but no model can learn from such a row. @throws ERR_DATA */
+export function checkPositiveExposures(arena: Arena, { data, validation }: TrainRequest<Samples>) {
+  if (data.exposureColumn !== listedExposure) return;
+  for (const rows of [data, validation]) {
+    if (rows && viewOffsets(arena, rows)?.includes(-Infinity)) {
+      const kind = rows === data ? 'training' : 'validation';
+      const rule = `each ${kind} row needs a positive exposure, got 0: remove such rows`;
+      throw new SystemError('ERR_DATA', rule);
+    }
+  }
 }
 
 /** Copies per-row values into the host's memory, and returns their address. */

@@ -275,8 +275,17 @@ function createColumnInputs(graph: Graph, saved: Schema, exposure: number | unde
   };
 }
 
+/** A row without an exposure gets the rate. */
+function imputeUnitExposure(facts: InputMetadata): InputMetadata {
+  const { schema, exposure } = facts;
+  if (schema === undefined || exposure === undefined) return facts;
+  const features = schema.features.map((one) => (one.to === exposure ? { ...one, mean: 1 } : one));
+  return { ...facts, schema: { ...schema, features } };
+}
+
 /** Numbers without names are one matrix. `prefersMatrix`: so are numbers with names. */
-export function createInputs(graph: Graph, facts: InputMetadata, prefersMatrix = false): Columns {
+export function createInputs(graph: Graph, saved: InputMetadata, prefersMatrix = false): Columns {
+  const facts = imputeUnitExposure(saved);
   const { schema, exposure } = facts;
   const isPreprocessed = schema?.features.some(
     (feature) =>

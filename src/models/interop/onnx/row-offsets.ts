@@ -32,7 +32,7 @@ export function createMargins(graph: Graph, { baseMargin }: SharedFacts, columns
     : { names, inputs, addMargins };
 }
 
-/** Multiplies a `rate` by the exposure, if the model has a column for it. A row without a positive exposure keeps its rate. */
+/** Multiplies a `rate` by the exposure, if the model has a column for it. A row without one keeps its rate, and a negative one gives NaN. */
 export function applyExposure(
   graph: Graph,
   { exposure }: SharedFacts,
@@ -41,6 +41,7 @@ export function applyExposure(
   if (exposure === undefined || exposure === listedExposure) return rate;
   const { node, constant } = graph;
   const given = gatherColumns(graph, rows, [exposure]);
-  const factor = node('Where', [node('Greater', [given, constant([0])]), given, constant([1])]);
+  const valid = node('Where', [node('Greater', [constant([0]), given]), constant([NaN]), given]);
+  const factor = node('Where', [node('IsNaN', [given]), constant([1]), valid]);
   return node('Mul', [rate, factor]);
 }

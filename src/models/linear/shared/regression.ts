@@ -56,13 +56,15 @@ export async function predictRegression(
   const { loss, exposure } = facts;
   if (loss === undefined)
     return { kind: 'numbers', values: scores, ...computeIntervals(facts, scores) };
-  const exposures = readExposures(session.host.arena, data, exposure);
-  const values = scores.map((score, row) => scoreToPrediction(facts, score, exposures?.[row]));
+  const exposed = readExposures(session.host.arena, data, exposure);
+  const values = scores.map((score, row) =>
+    scoreToPrediction(facts, score, exposed.exposures?.[row]),
+  );
   return {
     kind: 'numbers',
     values,
     loss,
-    ...(exposures && { exposures }),
+    ...exposed,
     ...computeIntervals(facts, values),
   };
 }

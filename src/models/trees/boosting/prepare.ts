@@ -90,7 +90,7 @@ export async function prepareBoosting(
     sparse: await usesSparseBins(session, data),
   });
   const { arena } = session.host;
-  const exposures = hasLogLink(given.loss) ? readExposures(arena, data) : undefined;
+  const exposures = hasLogLink(given.loss) ? readExposures(arena, data).exposures : undefined;
   const isRobust = ['huber', 'quantile'].includes(resolveLossName(given));
   const encoding = {
     binned,
