@@ -1,4 +1,4 @@
-// Reads numbers as people and spreadsheets write them: $ 1,234.50 · 1.234,5 € · 12 % · (5) · 12,34,567
+// Reads numbers as people and spreadsheets write them: $ 1,234.50 · 1.234,5 € · 12 % · (5) · $ - · 12,34,567
 import { NUMBER } from './codes';
 import { readNumber } from './number';
 
@@ -36,6 +36,13 @@ function stripFormatting(at: usize, end: usize, state: usize, decimal: u32): usi
   let out = state + BUFFER;
   const first = out, last = out + 40;
   let sign: u32 = 0;
+  let isMoney = false;
+  for (; at < end && isAffix(load<u8>(at)); at++) isMoney = isMoney || load<u8>(at) == 36;
+  for (; end > at && isAffix(load<u8>(end - 1)); end--) isMoney = isMoney || load<u8>(end - 1) == 36;
+  if (isMoney && end - at == 1 && load<u8>(at) == 45) {
+    store<u16>(out, 0x0a30); // 0 and a line feed
+    return first;
+  }
   if (end - at > 2 && load<u8>(at) == 40 && load<u8>(end - 1) == 41) {
     sign = PARENTHESIZED;
     at++;
@@ -104,7 +111,7 @@ function stripFormatting(at: usize, end: usize, state: usize, decimal: u32): usi
 
 /**
  * Parses [at, end) as a number with this decimal sign, or returns NaN. Digit groups have three digits, or two before
- * the last three (Indian format). Either all groups are separated or none. (5) and 5- are −5, as in accounting.
+ * the last three (Indian format). Either all groups are separated or none. (5) and 5- are −5, and $ - is 0, as in accounting.
  */
 export function parseFormattedNumber(at: usize, end: usize, state: usize, decimal: u32): f64 {
   const plain = stripFormatting(at, end, state, decimal);

@@ -9,17 +9,31 @@ import { peekByte, countLetters } from './letters';
 
 /** Offset in `state` of the byte ranges of the number and the unit that splitMeasure found last. */
 const PARTS: usize = 1168;
+/** Offsets in `state` of the byte that says if a minus precedes the unit, as in -US$5; of the folded unit's end; and of that unit. */
+const NEGATED: usize = 1152, FOLDED_END: usize = 1156, FOLDED: usize = 1184;
 const TEXT_BYTES: usize = 48;
-export const UNIT_BYTES: usize = 16;
+@binding export const UNIT_BYTES: usize = 16;
 
+/** The unit that splitMeasure found last, as `foldUnit` writes it. */
 @inline
 export function loadUnitStart(state: usize): usize {
-  return load<u32>(state, PARTS + 8);
+  return state + FOLDED;
 }
 
 @inline
 export function loadUnitEnd(state: usize): usize {
-  return load<u32>(state, PARTS + 12);
+  return load<u32>(state, FOLDED_END);
+}
+
+/** Copies that unit as the text spells it. */
+export function copyUnit(state: usize, to: usize): void {
+  memory.copy(to, load<u32>(state, PARTS + 8), load<u32>(state, PARTS + 12) - load<u32>(state, PARTS + 8));
+}
+
+/** True if that unit precedes its number. */
+@inline
+export function isUnitFirst(state: usize): bool {
+  return load<u32>(state, PARTS + 8) < load<u32>(state, PARTS);
 }
 
 @inline
@@ -91,6 +105,29 @@ function trimPlural(p: usize, end: usize): usize {
   return isPlural ? end - 1 : end;
 }
 
+/** True if letter case matters: m is not M, mW is not MW, and Mb is not MB. */
+function isCased(at: usize, end: usize): bool {
+  const first: u32 = load<u8>(at), second = peekByte(at + 1, end);
+  if (first == 109) return second == 0 || (second - 66 <= 24 && second != 76) || second >= 0xc3;
+  return second == 98 && (first == 75 || first == 77 || first == 71 || first == 84);
+}
+
+/** Writes the spelling by which the unit [at, end) is compared to the state, padded with zeros: see src/data/cells/units.ts. */
+export function foldUnit(at: usize, end: usize, state: usize): void {
+  if (end - at > 1 && load<u8>(end - 1) == 46) end--;
+  const first = loadUnitStart(state), keepsCase = isCased(at, end);
+  let last = first;
+  for (; at < end; at++) {
+    const c: u32 = load<u8>(at);
+    store<u8>(last++, !keepsCase && c - 97 <= 25 ? c - 32 : c);
+  }
+  while (last - first > 2 && (load<u8>(last - 1) | 32) == 115 && isLetter(load<u8>(last - 2))) last--;
+  const isCode = last - first == 3 && <u32>load<u8>(first) - 65 <= 25 && <u32>load<u8>(first, 1) - 65 <= 25;
+  if (isCode && (load<u8>(first, 2) == 68 || load<u8>(first, 2) == 36)) last--;
+  memory.fill(last, 0, first + UNIT_BYTES - last);
+  store<u32>(state, <u32>last, FOLDED_END);
+}
+
 function storeParts(state: usize, number: usize, numberEnd: usize, unit: usize, end: usize): bool {
   while (number < numberEnd && load<u8>(number) <= 32) number++;
   while (numberEnd > number && load<u8>(numberEnd - 1) <= 32) numberEnd--;
@@ -99,7 +136,9 @@ function storeParts(state: usize, number: usize, numberEnd: usize, unit: usize, 
   store<u32>(state, <u32>numberEnd, PARTS + 4);
   store<u32>(state, <u32>unit, PARTS + 8);
   store<u32>(state, <u32>trimPlural(unit, end), PARTS + 12);
-  return number < numberEnd && end - unit <= UNIT_BYTES;
+  if (number >= numberEnd || end - unit > UNIT_BYTES) return false;
+  foldUnit(unit, end, state);
+  return true;
 }
 
 /** The end of [at, end) without a footnote, as in 5* · 5† · 5 [a]. */
@@ -156,6 +195,9 @@ export function splitMeasure(at: usize, end: usize, state: usize): bool {
     while (end > at && load<u8>(end - 1) == 32) end--;
   }
   const isMarked = at > first || end < last;
+  const isNegated = end - at > 1 && load<u8>(at) == 45 && isLetter(load<u8>(at, 1));
+  store<u8>(state, i32(isNegated), NEGATED);
+  if (isNegated) at++;
   let p = at;
   if (at < end && isLetter(load<u8>(at))) {
     while (p < end && isLetter(load<u8>(p))) p++;
@@ -178,7 +220,9 @@ export function splitMeasure(at: usize, end: usize, state: usize): bool {
 
 /** Parses the number that splitMeasure found last, with this decimal sign. */
 export function parseMeasure(state: usize, decimal: u32): f64 {
-  return parseFormattedNumber(load<u32>(state, PARTS), load<u32>(state, PARTS + 4), state, decimal);
+  const value = parseFormattedNumber(load<u32>(state, PARTS), load<u32>(state, PARTS + 4), state, decimal);
+  if (load<u8>(state, NEGATED) == 0) return value;
+  return value < 0 ? NaN : -value;
 }
 
 /** Parses [at, end) with this decimal sign, or with the other one if that fails. */
@@ -189,5 +233,6 @@ export function parseEitherDecimal(at: usize, end: usize, state: usize, decimal:
 
 /** Like parseEitherDecimal, for the number that splitMeasure found last. */
 export function parseMeasureEitherDecimal(state: usize, decimal: u32): f64 {
-  return parseEitherDecimal(load<u32>(state, PARTS), load<u32>(state, PARTS + 4), state, decimal);
+  const value = parseMeasure(state, decimal);
+  return value == value ? value : parseMeasure(state, 90 - decimal);
 }

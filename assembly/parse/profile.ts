@@ -16,7 +16,7 @@ import {
 } from './columns';
 import { COMPACT, MONTH_FIRST, SHORT_YEAR_FIRST, date_read } from './dates';
 import { parseFormattedNumber } from './formatted-number';
-import { UNIT_BYTES, matchApproxMarker, matchComparison, splitMeasure, parseMeasure, loadUnitStart, loadUnitEnd } from './measures';
+import { UNIT_BYTES, copyUnit, foldUnit, isUnitFirst, matchApproxMarker, matchComparison, splitMeasure, parseMeasure, loadUnitStart, loadUnitEnd } from './measures';
 import { parseNumber } from './number';
 import { loadPair, maxLane, minLane, sumLanes } from './pairs';
 import { findKnownText } from './table';
@@ -159,22 +159,25 @@ function recordNumberText(stats: usize, at: usize, end: usize, occurrences: i32,
   return true;
 }
 
-/** True if the unit that splitMeasure found last is the column's unit. The first unit seen becomes the column's. */
+/** True if the unit that splitMeasure found last is the column's unit. If it has none, this one becomes it. */
 function isUnit(stats: usize, state: usize): bool {
-  const unit = stats + UNIT, from = loadUnitStart(state), bytes = loadUnitEnd(state) - from;
-  if (load<u8>(unit) == 0) memory.copy(unit, from, bytes);
-  for (let i: usize = 0; i < UNIT_BYTES; i++) {
-    if (load<u8>(unit + i) != (i < bytes ? load<u8>(from + i) : 0)) return false;
+  const unit = stats + UNIT, found = v128.load(loadUnitStart(state));
+  if (load<u8>(unit) == 0) {
+    copyUnit(state, unit);
+    return true;
   }
-  return true;
+  let end = unit;
+  while (end < unit + UNIT_BYTES && load<u8>(end) != 0) end++;
+  foldUnit(unit, end, state);
+  return !v128.any_true(v128.xor(found, v128.load(loadUnitStart(state))));
 }
 
 /** Records the text [at, end) as a time, as a number with a unit or a limit, or as unrecognized. */
 function recordMeasure(stats: usize, at: usize, end: usize, occurrences: i32, state: usize): void {
   const isWord = (<u32>load<u8>(at) | 32) - 97 <= 25 && matchApproxMarker(at, end) == 0;
-  // Cheap prefilter: a text that begins with a letter can be a measure only if it ends in a digit or a hyphen
-  // (CHF 70, CHF 70.-), or begins with P (PT1H20M).
-  const last: u32 = load<u8>(end - 1), isMeasure = !isWord || last - 48 <= 9 || last == 45 || (load<u8>(at) | 32) == 112;
+  // Cheap prefilter: a text that begins with a letter can be a measure only if it ends in a digit, a hyphen or a parenthesis
+  // (CHF 70, CHF 70.-, CHF (70)), or begins with P (PT1H20M).
+  const last: u32 = load<u8>(end - 1), isMeasure = !isWord || last - 48 <= 9 || last == 45 || last == 41 || (load<u8>(at) | 32) == 112;
   const hours = isMeasure && end - at <= 40 ? parseHours(at, end, false) : NaN;
   if (hours == hours) {
     add(stats + TIMES, occurrences);
@@ -190,7 +193,7 @@ function recordMeasure(stats: usize, at: usize, end: usize, occurrences: i32, st
         add(stats + OTHER_UNITS, occurrences);
         return;
       }
-      if (isWord) store<i32>(stats + TIME_BITS, load<i32>(stats + TIME_BITS) | 4);
+      if (!isBare && isUnitFirst(state)) store<i32>(stats + TIME_BITS, load<i32>(stats + TIME_BITS) | 4);
       if (point == point) {
         add(stats + (isBare ? POINTS : UNIT_POINTS), occurrences);
         updateRange(stats + POINTED, point, occurrences);
@@ -429,6 +432,7 @@ function clearStats(stats: usize): void {
  * Collects the statistics of `count` columns, from field `first` on. The cells of an unused column count as missing.
  *
  *   asTexts      a byte for each field: NUMBER_TEXTS and MARKER_TEXTS
+ *   units        the unit of each field in 16 bytes, where that is known; or 0
  *   missing      a table of further texts that mean a missing value (table.ts), or 0
  *   onlyLists    the texts are counted, but not parsed, so `facts` are incomplete
  *   facts        count × 432 bytes
@@ -437,7 +441,7 @@ function clearStats(stats: usize): void {
  *   slots        (4 · rows + 1) × u32
  */
 export function table_profile(
-  rows: i32, first: i32, count: i32, columns: usize, state: usize, asTexts: usize, distinctMax: i32, missing: usize, onlyLists: bool,
+  rows: i32, first: i32, count: i32, columns: usize, state: usize, asTexts: usize, units: usize, distinctMax: i32, missing: usize, onlyLists: bool,
   facts: usize, texts: usize, entryFacts: usize, slots: usize,
 ): void {
   const slotCount: u32 = 1 << (32 - clz(2 * max(min(rows, distinctMax), 1) - 1));
@@ -448,6 +452,7 @@ export function table_profile(
     const listsNumbers = (load<u8>(asTexts + field) & NUMBER_TEXTS) != 0, listed = load<i32>(texts);
     const listsValues = type >= DATE_VALUES || (type == NUMBER_VALUES && listsNumbers);
     clearStats(stats);
+    if (units != 0) memory.copy(stats + UNIT, units + <usize>field * UNIT_BYTES, UNIT_BYTES);
     if (loadCells(column) == 0) {
       store<i32>(stats + MISSING, rows);
       continue;

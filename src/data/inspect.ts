@@ -239,7 +239,12 @@ async function inspectTable(session: Session, probes: Probes, options: InspectOp
   requireSameColumns(probes);
   const [probe] = probes;
   const shape = probe.shape as CsvShape;
-  const examined = await inferTable(session, probes, options, () => true);
+  const examined = await inferTable(
+    session,
+    probes,
+    { ...options, isInspection: true },
+    () => true,
+  );
   const { columns, label, targets, judged: types, doubts } = examined;
   const { rows, cells } = await measureColumns(session, probes, examined);
   const measured = new Map(cells.map((stats) => [stats.feature.at, stats]));

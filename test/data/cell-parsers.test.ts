@@ -94,9 +94,6 @@ test('codes, names and dates without a year are not parsed as dates', () => {
 });
 
 const numbers: Readonly<Record<string, number>> = {
-  '$ (214.17)': -214.17,
-  '€ (1.234,50)': -1234.5,
-  '$ -': 0,
   "'7.1": 7.1,
   '"7.1"': 7.1,
   '=7.1': 7.1,

@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { put, loadPlainSamples, startHost } from '../helpers/loading.ts';
+import { captureRefusal } from '../helpers/refusal.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
 const host = startHost(1);
@@ -131,6 +132,27 @@ test('a plausible last column is the default target, regardless of other names',
     const { told } = await chosen(`${usual},age,price`);
     assert.match(told, new RegExp(`to predict "${usual}" instead, add --label ${usual}`));
   }
+});
+
+test('a last column that is one of several measurements needs --label beside a single column of names', async () => {
+  const load = (
+    header: string,
+    formatLast: (i: number) => number,
+    options: SamplesOptions = {},
+  ) => {
+    const rows = Array.from({ length: ROWS }, (_, i) =>
+      ['ABC'[i % 3], ...[3, 5, 7].map((step) => (i * step) % 16), formatLast(i)].join(),
+    );
+    const path = put(host, `${header}${rows.join('\n')}\n`);
+    return captureRefusal(() => loadPlainSamples(host, [path], options));
+  };
+  const measure = (i: number) => (i * 11) % 16;
+  assert.match(await load('', measure), /^ERR_CONFIG .*--label 0 or --label 4/);
+  assert.match(await load('letter,a,b,c,d\n', measure), /--label letter or --label d/);
+  assert.is(await load('letter,a,b,c,grade\n', measure), 'nothing');
+  assert.is(await load('', (i) => (i >> 1) % 3), 'nothing');
+  for (const options of [{ label: '4' }, { labels: 'number' }] as const)
+    assert.is(await load('', measure, options), 'nothing');
 });
 
 test('an explicit label is used even if it is an ID column', async () => {

@@ -2,7 +2,7 @@
 //
 //   €60.7M · 527,7 Tsd. · 52.77 Lakh                        with a multiplier
 //   11.0 H · 12.3 bu · 7 (p) · 5¹ · 3 ↑                     with a flag
-//   $ (5) · $ - · 2.1×10³ · 0.21D+02 · 7 1/2 · 7½ · '12     in several parts
+//   2.1×10³ · 0.21D+02 · 7 1/2 · 7½ · '12                   in several parts
 //   ▼ 3 % · 12.50 Dr · 2°20'O                               with a sign in another form
 import { parseNumberLenient } from './numbers.ts';
 
@@ -44,8 +44,6 @@ const AMOUNT =
   // oxlint-disable-next-line regex/linear -- texts have at most 40 characters
   /^(?:[A-Z]{1,3}|Rs|Rp|kr)?\.? ?([^\p{L}]*\d[^\p{L}]*?)( *)([^\P{L}円元원]+?)[円元원]?\.?(?: *[$%]| +[A-Z]{3}| *(?:USD|EUR|GBP|CHF|SEK|NOK|DKK|kr))?$/u;
 
-/** Money in spreadsheets: $ (5) is a negative amount, and $ - is 0. */
-const ACCOUNT = /^\$ *(\(.*\)|-)$/;
 /** Numbers with a prefix that stops spreadsheets from converting them, as in '12, or in leftover quotes. */
 const ESCAPED_NUMBER = /^['"=]([-+.,\d]+)["']?$/;
 const POWER = /^([-+]?[\d.,]+) *(?:[x×*·] *10 *(?:\^|\*\*) *|\*\^ *|d(?=[-+]))\(?([-+]?\d+)\)?$/i;
@@ -90,8 +88,6 @@ export type Amount = {
 /** A number in several parts; undefined for other texts. */
 function parseCompoundAmount(text: string): Amount | undefined {
   const toAmount = (digits: string) => ({ digits, factor: 1, kind: 'multiple' as const });
-  const account = ACCOUNT.exec(text)?.[1];
-  if (account !== undefined) return toAmount(account === '-' ? '0' : account);
   const escaped = ESCAPED_NUMBER.exec(text)?.[1];
   if (escaped !== undefined) return toAmount(escaped);
   const power = POWER.exec(

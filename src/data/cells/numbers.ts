@@ -1,5 +1,6 @@
 // Parses numbers in common notations: $ 1,234.50 · 1.234,5 € · 12 % · (5) · 8.2 kg · < 0.1, by the same rules as
 // for files: assembly/parse/formatted-number.ts and measures.ts.
+import { foldUnit } from './units.ts';
 
 /** A number as programs write it. */
 export const PLAIN_NUMBER = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
@@ -8,7 +9,12 @@ const DECORATION = '[ $%]*';
 // oxlint-disable-next-line regex/linear -- texts have at most 100 characters
 const SIGNED = new RegExp(`^${DECORATION}([-+]?)${DECORATION}(.*?)([.,]-+|-?)${DECORATION}$`, 's');
 // oxlint-disable-next-line regex/linear -- texts have at most 100 characters
-const NEGATIVE = new RegExp(`^\\((?=.+\\)$)${DECORATION}(.+?)${DECORATION}\\)$`, 's');
+const NEGATIVE = new RegExp(
+  `^${DECORATION}\\(${DECORATION}(.+?)${DECORATION}\\)${DECORATION}$`,
+  's',
+);
+/** A spreadsheet's accounting format writes 0 as a dash beside the currency. */
+const NO_MONEY = new RegExp(`^(?=.*\\$)${DECORATION}-${DECORATION}$`);
 /** Longest text that is read as a number, date or time: some patterns take time quadratic in the length. */
 export const MAX_CELL_LENGTH = 100;
 
@@ -28,6 +34,7 @@ const patterns = { ',': createPatterns(','), '.': createPatterns('.') };
 export function parseNumber(text: string, decimal: Decimal): number {
   if (decimal === '.' && PLAIN_NUMBER.test(text)) return Number(text);
   if (text.length > MAX_CELL_LENGTH) return NaN;
+  if (NO_MONEY.test(text)) return 0;
   const [, inside] = NEGATIVE.exec(text) ?? [];
   const [, before = '', digits = '', after = ''] = SIGNED.exec(text) ?? [];
   // In a price without cents, such as 1.299,- the sign before the hyphen must be the column's decimal sign.
@@ -64,8 +71,8 @@ const FORMULA = /^="(?!0\d) *([^ ].*)"$/s;
 const ABOUT = /^(?:[~≈]|(?:ca|circa|env|etwa|about|approx|aprox|environ)(?:\.|(?= ))) */i;
 // oxlint-disable-next-line regex/linear -- texts have at most 48 characters
 const NOTES = /(?: *(?:[*†‡]|\[[^[\]]*\]))+$/;
-/** Matches a unit before the number: CHF 70, Rs.500. */
-const UNIT_FIRST = /^([a-z]+)\.?(.*)/is;
+/** Matches a unit before the number: CHF 70, Rs.500, -US$5. */
+const UNIT_FIRST = /^(-?)([a-z]+)\.?(.*)/is;
 /** An error margin after a number: 120 ± 5 kg */
 const ERROR = `${DECORATION}(?:±|\\+/?-)${DECORATION}[\\d.,]+${DECORATION}`;
 /** Matches a unit after the number: 8.2 kg. An e followed by digits is an exponent, not a unit. */
@@ -76,19 +83,25 @@ const UNIT_LAST = new RegExp(
 );
 const MEASURE_LENGTH = 48;
 
-/** Parses a measurement such as < 0.1, ca. 5 or 8.2 kg. A unit must match the column's `unit`. */
-export function parseMeasurement(text: string, decimal: Decimal, unit: string | undefined): number {
-  if (text.length > MEASURE_LENGTH) return NaN;
+/** The parts of a measurement such as < 0.1, ca. 5 or 8.2 kg, whose unit may be empty. Undefined for a plain number. */
+export function splitMeasurement(text: string) {
+  if (text.length > MEASURE_LENGTH) return undefined;
   const plain = text.replace(FORMULA, '$1').replace(LIMIT, '');
   const rest = plain.replace(ABOUT, '').replace(NOTES, '');
-  const first = UNIT_FIRST.exec(rest);
-  const [, number = '', error, last = ''] = UNIT_LAST.exec(rest) ?? [];
-  // Singular and plural are the same unit: year, years.
-  const cellUnit = (first?.[1] ?? last)
-    .replace(/(?<![\0- ])[\0- ]+$/, '')
-    .replace(/(.[a-z])s$/i, '$1');
-  const isKnown = cellUnit === '' ? rest !== text || error !== undefined : cellUnit === unit;
-  return isKnown ? parseNumberLenient((first?.[2] ?? number).trim(), decimal) : NaN;
+  const [, minus, prefix, amount] = UNIT_FIRST.exec(rest) ?? [];
+  const [, number = '', error, suffix = ''] = UNIT_LAST.exec(rest) ?? [];
+  const unit = (prefix ?? suffix).replace(/(?<![\0- ])[\0- ]+$/, '');
+  if (unit === '' && rest === text && error === undefined) return undefined;
+  return { digits: (amount ?? number).trim(), unit, isNegated: minus === '-' };
+}
+
+/** Parses a measurement. If it has a unit, that must be the column's `unit`, which is folded. */
+export function parseMeasurement(text: string, decimal: Decimal, unit: string | undefined): number {
+  const parts = splitMeasurement(text);
+  if (parts === undefined || (parts.unit !== '' && foldUnit(parts.unit) !== unit)) return NaN;
+  const value = parseNumberLenient(parts.digits, decimal);
+  if (!parts.isNegated) return value;
+  return value < 0 ? NaN : -value;
 }
 
 /** value − offset, where `value` was read from `text`. Exact for integers of 19 digits, like assembly/parse/number.ts. */

@@ -16,6 +16,7 @@ import { hasOtherSign, parseNumberLenient, parseMeasurement } from './numbers.ts
 import { splitChoices, parseNumberList } from './multi-value.ts';
 import { parseHours } from './times.ts';
 import { toAscii } from './to-ascii.ts';
+import { resolveUnit } from './units.ts';
 import { parseWrittenDate } from './written-dates.ts';
 import { createZoneShift } from './zones.ts';
 
@@ -79,10 +80,11 @@ export function createCellParser(
     };
   }
   if (kind === 'number' || kind === 'date') {
-    const parse = (kind === 'number' ? createNumberParser : createDateParser)(form);
+    const resolved = { ...form, ...resolveUnit(form) };
+    const parse = (kind === 'number' ? createNumberParser : createDateParser)(resolved);
     return (text) => {
       if (column.thresholds && isInfinite(text)) return text[0] === '-' ? -Infinity : Infinity;
-      return hasOtherSign(text, form.sign) ? NaN : parse(toAscii(text));
+      return hasOtherSign(text, resolved.sign) ? NaN : parse(toAscii(text));
     };
   }
   const { categories } = column as { readonly categories?: readonly string[] };

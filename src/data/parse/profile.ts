@@ -12,6 +12,7 @@ import {
   NUMBER_TEXTS,
   STATS_BYTES,
 } from '../../engine/memory/bindings/parse/profile.ts';
+import { UNIT_BYTES } from '../../engine/memory/bindings/parse/measures.ts';
 import { formatDateCell } from '../convert/tables/cells.ts';
 import { viewField, type StagedBatch, type TablePass } from './feed.ts';
 import { emptyParsedBlock, readScratchText } from './kernel.ts';
@@ -160,6 +161,22 @@ function readFirstText({ thread, done, columns, lines }: StagedBatch, field: num
   return { line, text: readScratchText(thread, at, Math.min(end - at, SAMPLE_BYTES)) };
 }
 
+/** The units of some columns. Any other has the first one that it meets. */
+export type UnitRules = { readonly units?: readonly (readonly [field: number, unit: string])[] };
+
+/** Returns the address of the units that the rules give, or 0. */
+function storeUnits(
+  { thread: { arena }, allocate }: StagedBatch,
+  { fields, units }: ProfileRules & UnitRules,
+) {
+  if (units === undefined) return 0;
+  const at = allocate(fields * UNIT_BYTES);
+  arena.wipe(at, fields * UNIT_BYTES);
+  for (const [field, unit] of units)
+    arena.u8.set(Buffer.from(unit).subarray(0, UNIT_BYTES), at + field * UNIT_BYTES);
+  return at;
+}
+
 /** Profiles a batch, and merges its column statistics into the task's result. */
 function profileBatch(batch: StagedBatch, rules: ProfileRules): void {
   const { thread, done, rows, columns, allocate } = batch;
@@ -168,6 +185,7 @@ function profileBatch(batch: StagedBatch, rules: ProfileRules): void {
   const groupColumns = Math.min(fields, GROUP_COLUMNS);
   const buffers = {
     asTexts: allocate(fields),
+    units: storeUnits(batch, rules),
     facts: allocate(groupColumns * STATS_BYTES),
     texts: allocate((1 + groupColumns * rows) * TEXT_BYTES),
     entryFacts: allocate((rows + 1) * ENTRY_FACTS),

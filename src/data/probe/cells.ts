@@ -1,7 +1,7 @@
 // Splits the first lines of a table into cells and classifies them. Only the probes and the tidy stage use these kinds;
 // src/data/table determines the column types from the whole file.
 import { splitAmount } from '../cells/amounts.ts';
-import { PLAIN_NUMBER } from '../cells/numbers.ts';
+import { parseNumberLenient, PLAIN_NUMBER } from '../cells/numbers.ts';
 import { toAscii } from '../cells/to-ascii.ts';
 import { isMissing } from '../missing.ts';
 import { upTo } from '../../base/lists.ts';
@@ -67,6 +67,8 @@ export function classifyCell(cell: string): CellKind {
   if (isMissing(cell)) return 'missing';
   if (FORMATTED_NUMBER.test(cell)) return 'formatted';
   if (DATE.test(cell)) return 'date';
+  if (/^\p{Sc} *[-(]/u.test(cell) && !Number.isNaN(parseNumberLenient(toAscii(cell), '.')))
+    return 'formatted';
   if (!/\p{Nd}/u.test(cell)) return 'text';
   // Non-Western digits, and amounts with a unit: ۱۲۳, 13.2 H
   const text = toAscii(cell);

@@ -57,11 +57,14 @@ export function findGroupColumn(
   throw new SystemError('ERR_CONFIG', msg`${rule}: choose another target with --label`);
 }
 
-/** @throws ERR_CONFIG for a column that the table does not have */
+/** `isInspection`: a target that would be a guess between two columns is only a warning. */
+export type ColumnOptions = SamplesOptions & { readonly isInspection?: true };
+
+/** @throws ERR_CONFIG for a column that the table does not have, and for an ambiguous target */
 export function resolveColumnOptions(
   columns: readonly ColumnStats[],
   shape: CsvShape,
-  options: SamplesOptions,
+  options: ColumnOptions,
 ): ColumnUses {
   const { label = 'last', labels, table = {} } = options;
   const find = (option: 'categorical' | 'numeric' | 'text' | 'tags' | 'drop' | 'columns') =>
@@ -76,7 +79,10 @@ export function resolveColumnOptions(
     const others = new Map([...[...drop].map((at) => [at, 'drop'] as const), ...roles]);
     return chooseDefaultLabel(columns, { locale, table, named: shape.hasHeader, roles: others });
   };
-  const { column: target, doubt } = targets.length === 0 ? chooseLabel() : {};
+  const { column: target, doubt, ambiguity: guess } = targets.length === 0 ? chooseLabel() : {};
+  const ambiguity = labels === 'number' ? undefined : guess;
+  if (ambiguity !== undefined && !options.isInspection)
+    throw new SystemError('ERR_CONFIG', ambiguity);
   const kinds = (['text', 'tags', 'categorical', 'numeric'] as const).map(
     (kind) => [kind, find(kind)] as const,
   );
@@ -84,7 +90,7 @@ export function resolveColumnOptions(
   const group = findGroupColumn(columns, options, target?.at);
   return {
     target,
-    doubt,
+    doubt: doubt ?? ambiguity,
     targets,
     isPredicted: (at) => at === target?.at || targets.includes(at),
     group,

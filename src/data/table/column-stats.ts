@@ -1,6 +1,7 @@
 // Column statistics of a table. assembly/parse/profile.ts writes a record per column for a range of lines.
 // Merging the records of consecutive ranges gives the statistics of the whole table.
 import { assert } from '../../base/assert.ts';
+import { foldUnit } from '../cells/units.ts';
 import type { ParsedFiles } from '../load/files.ts';
 import { forEachText } from '../parse/text-counts.ts';
 import type { TextCounts } from '../tasks.ts';
@@ -212,11 +213,17 @@ function addNumbers(to: StatsRecords, from: StatsRecords, at: number): void {
   orWords(to.i32, from.i32, at + NUMBER_BITS, at + NUMBER_BITS + 7);
 }
 
+/** The unit in the record at word offset `at`. */
+const readUnit = ({ buffer, byteOffset }: Int32Array, at: number): string =>
+  Buffer.from(new Uint8Array(buffer, byteOffset + 4 * (at + UNIT), 4 * (NUMBER_BITS - UNIT)))
+    .toString()
+    .replace(/(?<!\0)\0+$/, '');
+
 /** Merges the counts of numbers with a unit. If the unit differs from the first one seen, they go to `otherUnits`. */
 function addMeasures(to: Int32Array, from: Int32Array, at: number): void {
   const unit = at + UNIT;
   const isNone = to[unit] === 0;
-  const isSame = [0, 1, 2, 3].every((i) => to[unit + i] === from[unit + i]);
+  const isSame = from[unit] !== 0 && foldUnit(readUnit(to, at)) === foldUnit(readUnit(from, at));
   if (isNone) to.set(from.subarray(unit, unit + 4), unit);
   if (isNone || isSame) addWords(to, from, at + counts.unitPoints, at + counts.unitEithers);
   else to[at + counts.otherUnits]! += from[at + counts.unitEithers]!;
@@ -271,9 +278,7 @@ function decodeColumnStats(
     ...readFields(ranges, (offset): Range => {
       return { sum: f64[offset]!, least: f64[offset + 1]!, largest: f64[offset + 2]! };
     }),
-    unit: Buffer.from(bytes.subarray(4 * UNIT, 4 * NUMBER_BITS))
-      .toString()
-      .replace(/(?<!\0)\0+$/, ''),
+    unit: i32[UNIT] === 0 ? '' : readUnit(i32, 0),
     unitFirst: (bits & UNIT_FIRST) !== 0,
     timeBits: bits & BOTH_TIMES,
     zoneBits: i32[statsWord.zoneBits]!,

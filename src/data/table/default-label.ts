@@ -4,7 +4,7 @@
 //     rooms   price  notes            price, since the last column has free text
 import { minBy } from '../../base/lists.ts';
 import { areEqualButForRounding } from '../../base/rounding-noise.ts';
-import { plainRange, type ColumnStats } from './column-stats.ts';
+import { estimateDistinctNumbers, plainRange, type ColumnStats } from './column-stats.ts';
 import { DEFAULT_MAX_CATEGORIES, inferColumnType } from './infer-column.ts';
 import {
   rankTargetName,
@@ -17,6 +17,7 @@ import {
   isYearName,
   isRowIdName,
   formatColumnArgument,
+  formatColumnName,
   isTargetName,
 } from './names.ts';
 import { hasIntegers, countPresent } from './numbers.ts';
@@ -32,6 +33,8 @@ export type DefaultLabel = {
   readonly column: ColumnStats | undefined;
   /** Set if the chosen column is not the last. */
   readonly doubt?: Message;
+  /** Set if another column is as likely to have the classes. Training then needs --label. */
+  readonly ambiguity?: Message | undefined;
 };
 
 const reasons = {
@@ -114,6 +117,34 @@ function explainUnlikely(last: ColumnStats, others: readonly ColumnStats[]): str
   return isCoordinate ? 'has coordinates' : undefined;
 }
 
+/** True if both columns have fractions, or both have about as many different integers, and more than two. */
+function areAlike(a: ColumnStats, b: ColumnStats): boolean {
+  if (hasIntegers(a) !== hasIntegers(b)) return false;
+  const [m, n] = [estimateDistinctNumbers(a), estimateDistinctNumbers(b)];
+  return !hasIntegers(a) || (Math.min(m, n) > 2.5 && m <= 2 * n && n <= 2 * m);
+}
+
+/** With a header, the last column must be like so many before it. */
+const ALIKE_COLUMNS = 3;
+
+/** Describes a table whose last column is one of a run of measurements, while a single column has names: T,2,8,3,5. */
+function describeAmbiguity(
+  columns: readonly ColumnStats[],
+  table: LabelContext,
+): Message | undefined {
+  const [last, run] = [columns.at(-1)!, table.named ? ALIKE_COLUMNS : 1];
+  const hasNumbers = (column: ColumnStats) => 2 * column.numbers > countPresent(column);
+  const [names, ...more] = columns.filter((column) => !hasNumbers(column));
+  if (names === undefined || more.length > 0 || columns.indexOf(names) >= columns.length - 1 - run)
+    return undefined;
+  if (!columns.slice(-1 - run, -1).every((column) => areAlike(column, last))) return undefined;
+  if (table.named && (hasTargetWord(last.heading) || !hasIntegers(last) || names !== columns[0]))
+    return undefined;
+  if (!/^(category|truth)$/.test(inferType(names, table).kind)) return undefined;
+  const rule = `the target may be ${formatColumnName(names)}, the only one without numbers, or the last column`;
+  return msg`${rule}: add --label ${formatColumnArgument(names)} or --label ${formatColumnArgument(last)}`;
+}
+
 export function chooseDefaultLabel(
   columns: readonly ColumnStats[],
   table: LabelContext,
@@ -129,7 +160,11 @@ export function chooseDefaultLabel(
     : isText
       ? reasons.text
       : undefined;
-  if (reason === undefined) return { column: last };
+  if (reason === undefined)
+    return {
+      column: last,
+      ambiguity: possible.at(-1) === last ? describeAmbiguity(possible, table) : undefined,
+    };
   const column = possible.findLast(({ heading }) => rankTargetName(heading) === best);
   const others = filled.filter((other) => other !== column && !table.roles.has(other.at));
   const hasFeature = others.some((other) => {

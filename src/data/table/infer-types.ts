@@ -9,7 +9,7 @@ import { warnOfNoEffect } from '../convert/detect-format.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
 import { findUserAndItem } from '../probe/roles.ts';
 import { parseMissingCodes } from './codes.ts';
-import { resolveColumnOptions, type ColumnUses } from './column-options.ts';
+import { resolveColumnOptions, type ColumnOptions, type ColumnUses } from './column-options.ts';
 import { isConstant } from './default-label.ts';
 import { warnOfMixedNotation } from './warnings.ts';
 import type { ColumnStats } from './column-stats.ts';
@@ -218,7 +218,7 @@ function collectTypeRules(session: Session, options: SamplesOptions) {
 export async function inferTable(
   session: Session,
   probes: Probes,
-  options: SamplesOptions,
+  options: ColumnOptions,
   needsCodeCheck = mayHaveCode,
 ): Promise<InferredTable> {
   const table = collectTypeRules(session, options);
@@ -244,10 +244,8 @@ export async function inferTable(
     const listing = { asTexts, withMarkers: marked, distinctMax, codes, unlimited };
     profiled = await profileDataRows(session, probes, listing);
     inferred = inferColumnTypes(profiled.columns, first, table, uses);
-    for (const at of [
-      ...unlisted,
-      ...marked.filter((at) => isUnlisted(inferred.judged.get(at)!)),
-    ]) {
+    const markedUnlisted = marked.filter((at) => isUnlisted(inferred.judged.get(at)!));
+    for (const at of [...unlisted, ...markedUnlisted]) {
       const type = finalizeCategories(profiled.columns[at]!, uses, distinctMax - 1, first.path);
       inferred.judged.set(at, type);
     }

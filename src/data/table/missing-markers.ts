@@ -1,6 +1,7 @@
 // Detects texts that mean "missing" in a numeric column: .. : None <NA> * unknown. Markers that apply to every column,
 // such as NA, are in assembly/parse/cells.ts.
 import { splitAmount } from '../cells/amounts.ts';
+import { parseNumber } from '../cells/numbers.ts';
 import { toAscii } from '../cells/to-ascii.ts';
 import { quoteExcerpt } from '../parse/codes.ts';
 import { estimateDistinctNumbers, type ColumnStats } from './column-stats.ts';
@@ -19,6 +20,10 @@ export type MissingMarkers = { readonly texts: readonly string[]; readonly cells
 
 const countBits = (bits: bigint) => bits.toString(2).replaceAll('0', '').length;
 
+/** Not ½, nor the $ - that means 0. */
+const isWord = (text: string) =>
+  !/\d/.test(text) && splitAmount(text) === undefined && Number.isNaN(parseNumber(text, '.'));
+
 export function describeMarkers(column: ColumnStats, { texts, cells }: MissingMarkers): string[] {
   if (cells === 0) return [];
   const are = cells === 1 ? '1 cell is' : `${cells} cells are`;
@@ -30,10 +35,7 @@ export function describeMarkers(column: ColumnStats, { texts, cells }: MissingMa
 export function findMissingMarkers(column: ColumnStats): MissingMarkers {
   const { texts, numbers, eithers, unitEithers, times, dateTexts, unread, many } = column;
   const hasValues = numbers + eithers + unitEithers + times + dateTexts > 0;
-  const words = [...texts].filter(
-    ([text]) =>
-      isMissingMark(text) || (!/\d/.test(text) && splitAmount(toAscii(text)) === undefined),
-  );
+  const words = [...texts].filter(([text]) => isMissingMark(text) || isWord(toAscii(text)));
   if (!hasValues || words.length === 0) return { texts: [], cells: 0 };
   const isMeasured = column.fractions > 0 || estimateDistinctNumbers(column) + texts.size > NUMBERS;
   const areFew =

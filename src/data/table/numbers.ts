@@ -3,6 +3,7 @@ import { splitAmount, findNegativeSuffix, stripSignSuffix } from '../cells/amoun
 import { findSign, parseNumber } from '../cells/numbers.ts';
 import { createCellParser } from '../cells/parser.ts';
 import { toAscii } from '../cells/to-ascii.ts';
+import { findCurrencySign } from '../cells/units.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import {
   BOTH_TIMES,
@@ -116,7 +117,7 @@ const CURRENCY = /^(fr|kr|r|rm|rp|rs|sfr|us|zł|руб)$/i;
 const DOLLARS = /^\p{L}{1,2} ?\$/u;
 
 function isCurrency({ texts }: ColumnStats, unit: string): boolean {
-  if (CURRENCY.test(unit)) return true;
+  if (CURRENCY.test(unit) || findCurrencySign(unit) !== undefined) return true;
   if (Intl.supportedValuesOf('currency').includes(unit.toUpperCase())) return true;
   return unit.length <= 2 && [...texts.keys()].some((text) => DOLLARS.test(text));
 }
@@ -138,9 +139,11 @@ function inferUnit(column: ColumnStats, all: number): string | undefined {
   if (unit === '') return undefined;
   const isPrice = isCurrency(column, unit) && !areShortCodes(column);
   if (unitFirst && !isPrice) return undefined;
+  const sign = isPrice && column.eithers > 0 ? inferSign(column) : undefined;
+  const isForeign = Boolean(sign) && sign !== findCurrencySign(unit);
   // Bare numbers share the suffix only if it is clearly a unit, as in 12 m². A single letter (12a, a house number)
   // or several words ("3 or more", a category) count as a unit only if at least half of the cells have them.
-  const isClear = CLEAR_UNIT.test(unit) && otherUnits === 0;
+  const isClear = CLEAR_UNIT.test(unit) && otherUnits === 0 && !isForeign;
   return isClear || 2 * unitEithers >= all ? unit : undefined;
 }
 
@@ -182,7 +185,7 @@ const createFormParser = (form: CellFormat) =>
 const BARE = 0.1;
 /**
  * Suffixes that may be a unit or a multiplier: 1.75 m is metres or millions. They count as multipliers if the column
- * also has a clear multiplier, such as 2M or $2m.
+ * also has clear multipliers, such as 2M or $2m, and these are more than typos.
  */
 const UNCLEAR = /^[^$]*\d *(m|mm|[Mm][Ii]|b|bi|bin|cr|jt|md|mil|rb|l)\.?$/;
 
@@ -204,8 +207,9 @@ function inferAmountFormat(
   });
   const spans = amounts.flatMap(({ kind, factor }) => (kind === 'span' ? [factor] : []));
   const hasHours = new Set(spans).size > 1 || amounts.some(({ kind }) => kind === 'hours');
-  const isClear =
-    hasHours || amounts.some(({ kind, text }) => kind === 'multiple' && !UNCLEAR.test(text));
+  const multiples = amounts.filter(({ kind }) => kind === 'multiple');
+  const unclear = multiples.filter(({ text }) => UNCLEAR.test(text));
+  const isClear = hasHours || !coversColumn(unclear.length, multiples.length);
   const hasFlags = amounts.some(({ kind }) => kind === 'flag') && numbers + eithers >= BARE * all;
   if (!isClear && !hasFlags && negative === undefined) return undefined;
   const countParsable = (decimal: ',' | '.') =>
@@ -287,8 +291,8 @@ function hasGroups(column: ColumnStats, cells: number): boolean {
 
 /** Numbers with up to so many distinct values may be codes, if other cells are among them. */
 const DISTINCT = 20;
-/** A code such as V57 or PC 17599. */
-const CODE = /^(?!.*\p{Ll}{2})\p{Lu}\D*\d/u;
+/** A code such as V57, PC 17599 or 85123A. */
+const CODE = /^(?!.*\p{Ll}{2})\p{Lu}\D*\d|^\d+(?:[A-Z]{1,2}|[a-f])$/u;
 
 /** True if most cells are varied numbers. The others may be anything but codes: SUPP, see note 2, 0.43/0.45. */
 function isMostlyNumeric(column: ColumnStats, { form, cells }: NumberFormat, all: number): boolean {
@@ -334,7 +338,9 @@ export function inferNumberType(
   const isOpen = form.times === undefined && options.decimal === undefined;
   const ambiguous = isOpen ? findAmbiguousCell(column, cells) : undefined;
   const missing = markers.texts.length > 0 && { missing: markers.texts };
-  const sign = options.ignoresSigns ? undefined : inferSign(column);
+  const found = options.ignoresSigns ? undefined : inferSign(column);
+  // A rare €5 among amounts in USD does not give the column its sign.
+  const sign = found && (findCurrencySign(form.unit ?? '') ?? found);
   const limits = `${formatColumnName(column)}: censored values such as <0.1 are read as their limit (${column.limits} cells)`;
   return {
     type: { kind: 'number', form: { ...form, ...missing, ...(sign !== undefined && { sign }) } },

@@ -76,6 +76,7 @@ import type { FieldMapping } from './field-mapping.ts';
 import { findSourceLine } from '../convert/record-lines.ts';
 import { padFraction } from '../convert/tables/cells.ts';
 import { hasOtherSign } from '../cells/numbers.ts';
+import { resolveUnit } from '../cells/units.ts';
 import { createClassFinder } from '../cells/answers.ts';
 
 const PLAN_CELLS = PLAN / 4;
@@ -436,7 +437,8 @@ export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask
     }
   };
   const addForm = (field: number, form: CellFormat, record = field) => {
-    const { decimal = '.', unit, sign, amounts, negative, written, missing = [] } = form;
+    const { decimal = '.', amounts, negative, written, missing = [] } = form;
+    const { unit, sign } = resolveUnit(form);
     for (const text of [unit, sign]) if (text) add(text, record, UNIT, 0);
     for (const text of missing) add(text, record, MISSING, 0);
     if (amounts)

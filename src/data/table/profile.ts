@@ -5,17 +5,20 @@ import type { FilePlan } from '../load/parse-tasks.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import { isSharded, gatherShards, reduceShards, type Session } from '../load/session.ts';
 import { fieldNeed } from '../parse/needs.ts';
-import { countChunksPerTask } from '../parse/profile.ts';
+import { countChunksPerTask, type UnitRules } from '../parse/profile.ts';
 import type { ParseRules, ProfileRules, LineFormat } from '../parse/rules.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
-import { mergeColumnStats, type ColumnStats } from './column-stats.ts';
+import { splitMeasurement } from '../cells/numbers.ts';
+import { toAscii } from '../cells/to-ascii.ts';
+import { foldUnit } from '../cells/units.ts';
+import { listExamples, mergeColumnStats, type ColumnStats } from './column-stats.ts';
 import { listCodeSpellings, listMissingEntries, collectKnownTexts } from './codes.ts';
 import { findColumn, hasColumn, listNamedColumns } from './find-columns.ts';
 import { dropRepeatedHeaders } from '../tidy/repeated-headers.ts';
 import { splitRange } from '../../base/ranges.ts';
 import type { TextCounts } from '../tasks.ts';
 import { limits } from '../../base/limits.ts';
-import { upTo } from '../../base/lists.ts';
+import { groupBy, sumBy, upTo } from '../../base/lists.ts';
 
 export const asCsvShape = (probe: Probe) => probe.shape as CsvShape;
 
@@ -50,15 +53,16 @@ export function createTablePlans(
   });
 }
 
-type ProfileOptions = Pick<ProfileRules, 'counting' | 'finite' | 'withMarkers'> & {
-  readonly asTexts: readonly number[];
-  /** Columns whose cells are not examined. They count as missing. */
-  readonly skipped?: readonly number[];
-  readonly distinctMax: number;
-  readonly codes: readonly string[];
-  /** The columns whose texts are all needed, however many they are; by default all. See `limitTexts`. */
-  readonly unlimited?: readonly number[];
-};
+type ProfileOptions = Pick<ProfileRules, 'counting' | 'finite' | 'withMarkers'> &
+  UnitRules & {
+    readonly asTexts: readonly number[];
+    /** Columns whose cells are not examined. They count as missing. */
+    readonly skipped?: readonly number[];
+    readonly distinctMax: number;
+    readonly codes: readonly string[];
+    /** The columns whose texts are all needed, however many they are; by default all. See `limitTexts`. */
+    readonly unlimited?: readonly number[];
+  };
 
 /** The most frequent texts that remain of a column with too many. */
 const KEPT_TEXTS = 1000;
@@ -155,6 +159,21 @@ async function computeProfile(session: Session, probes: Probes, options: Profile
   );
 }
 
+/** The kernel counts the first unit that it meets. Returns the one that most cells have, if that is another. */
+function findUsualUnit(column: ColumnStats): string | undefined {
+  const { otherUnits, unitEithers, many, texts } = column;
+  if (otherUnits <= unitEithers) return undefined;
+  const measures = listExamples(column).flatMap((text) => {
+    const unit = splitMeasurement(toAscii(text))?.unit;
+    return unit ? [{ unit, cells: many ? 1 : (texts.get(text) ?? 0) }] : [];
+  });
+  const countCells = (some: typeof measures) => sumBy(some, ({ cells }) => cells);
+  const groups = [...groupBy(measures, ({ unit }) => foldUnit(unit)).values()];
+  const total = countCells(measures);
+  const unit = groups.find((group) => 2 * countCells(group) > total)?.[0]!.unit;
+  return unit === undefined || foldUnit(unit) === foldUnit(column.unit) ? undefined : unit;
+}
+
 /** Like `profileTable`, without the copies of the header. */
 export const profileDataRows = async (session: Session, probes: Probes, options: ProfileOptions) =>
   dropRepeatedHeaders(probes, await profileTable(session, probes, options));
@@ -178,4 +197,11 @@ export const profileTable = (
   probes: Probes,
   options: ProfileOptions,
 ): Promise<ColumnStats[]> =>
-  reuseProfile(session, { probes, options }, () => computeProfile(session, probes, options));
+  reuseProfile(session, { probes, options }, async () => {
+    const columns = await computeProfile(session, probes, options);
+    const units = columns.flatMap((column) => {
+      const unit = findUsualUnit(column);
+      return unit === undefined ? [] : [[column.at, unit] as const];
+    });
+    return units.length === 0 ? columns : computeProfile(session, probes, { ...options, units });
+  });

@@ -45,7 +45,7 @@ export const readerArguments = {
   triples_mirror: ['n', 'sign', 'state', 'row', 'column', 'x'],
   f32_half_to_rows: ['n', 'first', 'size', 'skip', 'sign', 'columns', 'stride', 'bytes', 'from', 'x'],
   parse_named_ratings: ['text', 'end', 'state', 'delimiter', 'comment', 'fields', 'userField', 'itemField', 'valueField', 'timeField', 'lenient', 'marks', 'rowsMax', 'users', 'items', 'user', 'item', 'value', 'times', 'valueOffset', 'barredForms'],
-  table_profile: ['rows', 'first', 'count', 'columns', 'state', 'asTexts', 'distinctMax', 'missing', 'onlyLists', 'facts', 'texts', 'entryFacts', 'slots'],
+  table_profile: ['rows', 'first', 'count', 'columns', 'state', 'asTexts', 'units', 'distinctMax', 'missing', 'onlyLists', 'facts', 'texts', 'entryFacts', 'slots'],
   parse_ratings: ['text', 'end', 'state', 'separator', 'fields', 'least', 'userMax', 'itemMax', 'countMax', 'after', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'user', 'item', 'value'],
   pairs_count: ['block', 'cursors'],
   pairs_starts: ['users', 'cursors'],

@@ -14,7 +14,7 @@ const [MIN_ROWS, MAX_ROWS] = [20, 160];
 const loneCells = { 'survey.csv': 'pending', 'dollars.csv': '€185' };
 
 /** Of files with the same bytes, one. */
-const paths = new Map(
+const paths = new Map<string, string>(
   globSync('{examples/data,test/testdata}/**/*.{csv,tsv,csv.gz,tsv.gz,parquet,arrow,feather}', {
     cwd: packageFolder,
   })

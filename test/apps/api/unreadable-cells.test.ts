@@ -45,7 +45,7 @@ const rows = createRows(120);
 
 const unreadable = {
   size: ['nine', '9 kg', '1.2.3', '5%', '$5', '5 €', Infinity],
-  weight: ['9 KG', '9000 g', '9%'],
+  weight: ['9000 g', '9%'],
   cost: ['€12', '12 EUR', '12%'],
   views: ['lots', '$2K'],
   sent: ['soon', '2021-13-45'],
@@ -104,7 +104,7 @@ test('every kind of model refuses an unreadable cell, and names its place and va
 test('the strays of the training rows are missing values, also those of skipped rows', async () => {
   // In training, these cells would give their columns a unit, a sign, or categories.
   const strays = cases.filter(
-    ([name, cell]) => name !== 'paid' && !/^(9 kg|12 EUR|5%|\$.+|5 €)$/.test(`${cell}`),
+    ([name, cell]) => name !== 'paid' && !/^(9 kg|5%|\$.+|5 €)$/.test(`${cell}`),
   );
   for (const [i, [name, cell]] of strays.entries()) {
     const skipped = [{}, { price: null }, { share: 0 }][i % 3];
