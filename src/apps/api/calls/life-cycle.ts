@@ -4,6 +4,7 @@
 //   └──────────── before the call returns ────────────┘                                            `close` goes on
 //
 // The body captures its data, and passes the signal to every wait.
+import { toPermissionError } from '../../../base/errors.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
 import { isOptionsObject } from '../options/resolve-options.ts';
 import { addAbortCause, addCallerFrames } from './errors.ts';
@@ -36,7 +37,9 @@ export async function runCall<Options, T>(
     if (call.failure) throw call.failure.thrown;
     return result;
   } catch (thrown) {
-    const error = call.failure ? call.failure.thrown : addAbortCause(thrown, signal);
+    const error = call.failure
+      ? call.failure.thrown
+      : (toPermissionError(thrown) ?? addAbortCause(thrown, signal));
     throw addCallerFrames(error, callSite);
   } finally {
     call.isSettled = true;
