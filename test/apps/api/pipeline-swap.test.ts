@@ -1,12 +1,20 @@
 // A reader finds a whole pipeline, old or new, while a save replaces it and after a save was killed.
-import fs, { cpSync, readdirSync } from 'node:fs';
+import fs, { cpSync, mkdtempSync, readdirSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
-import { load, makePipeline, PipelineModel, Ridge, StandardScaler } from '../../../src/index.ts';
+import {
+  load,
+  makePipeline,
+  MinMaxScaler,
+  PipelineModel,
+  Ridge,
+  StandardScaler,
+} from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
+import { assertRefused } from '../../helpers/refused-calls.ts';
 
 /** Both parts differ between versions, so a mix of them predicts like neither. */
 const fitVersion = (version: number) =>
@@ -82,6 +90,26 @@ test('a load that a save overtakes never mixes the parts of two pipelines', () =
     });
     syncBuiltinESMExports();
     assert.is(await readVersion(out).finally(restore), 1);
+  }));
+
+test('parts that were not saved together are refused', () =>
+  withFolder(async (folder) => {
+    const [older, newer] = [join(folder, 'older'), join(folder, 'newer')];
+    const fitSteps = (shift: number) =>
+      makePipeline(new StandardScaler(), new MinMaxScaler(), new Ridge()).fit(
+        upTo(20).map((i) => [i ** shift]),
+        upTo(20),
+      );
+    await (await fitSteps(1)).save(older);
+    await (await fitSteps(2)).save(newer);
+    const refuse = async (change: (mixed: string) => void) => {
+      const mixed = mkdtempSync(join(folder, 'mixed'));
+      cpSync(older, mixed, { recursive: true });
+      change(mixed);
+      await assertRefused(() => load(mixed), 'not saved together', 'ERR_CHECKPOINT');
+    };
+    for (const entry of ['pipeline.json', 'step', 'model', 'model/step', 'model/model'])
+      await refuse((mixed) => cpSync(join(newer, entry), join(mixed, entry), { recursive: true }));
   }));
 
 test.run();

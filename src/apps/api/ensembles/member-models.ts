@@ -22,11 +22,8 @@ import {
 } from '../fitted/fitted.ts';
 import type { ModelSource } from '../fitted/model-source.ts';
 import { trivialSummary } from '../fitted/plain-models.ts';
-import {
-  listPipelineParts,
-  PipelineModel,
-  type PipelineCard,
-} from '../pipelines/pipeline-model.ts';
+import type { PipelineCard } from '../pipelines/pipeline-card.ts';
+import { listPipelineParts, PipelineModel } from '../pipelines/pipeline-model.ts';
 import { listTerms, type PolynomialState } from '../pipelines/polynomial-features.ts';
 import type { ScalerState } from '../pipelines/scaler-model.ts';
 import { unwrapSearch } from '../fitted/library-model.ts';

@@ -7,8 +7,8 @@ import {
   locatePipelineEntry,
   readPipelineCard,
   readPipelineVersion,
-  type PipelineCard,
 } from '../pipelines/pipeline-model.ts';
+import { createPartCheck, type PartCheck, type PipelineCard } from '../pipelines/pipeline-card.ts';
 import { loadFitted, type Fitted } from './fitted.ts';
 import { isPlainModel, isVectorIndex } from '../../../models/store/library-models.ts';
 
@@ -19,6 +19,7 @@ export type ModelSource = {
   readPipelineCard(): PipelineCard | undefined;
   /** A text that changes when a save replaces the pipeline; undefined if nothing can. */
   readPipelineVersion?(): string;
+  /** A part of the pipeline whose card was read last. Reading it fails unless both were saved together. */
   selectPart(part: string): ModelSource;
   /** `onDisk`: selects large tensors to leave there, since a request reads only a few of their rows. */
   readFitted(onDisk?: typeof servesByRows): Promise<Fitted>;
@@ -35,18 +36,36 @@ function requirePath(text: string): string {
   throw configError(rule, `a text of ${text.length} characters: ${remedy}`);
 }
 
-export const openFolder = (directory: string, signal: AbortSignal | undefined): ModelSource => ({
-  name: requirePath(directory),
-  readPipelineCard: () => readPipelineCard(directory),
-  readPipelineVersion: () => readPipelineVersion(directory),
-  selectPart: (part) => openFolder(locatePipelineEntry(directory, part), signal),
-  readFitted: (onDisk) =>
-    loadFitted(directory, signal, async (_, arena) => {
-      const loaded = await loadModel(directory, arena, onDisk, {
-        isLongLived: onDisk !== undefined,
+/** `check`: for a part of a pipeline. */
+export function openFolder(
+  directory: string,
+  signal: AbortSignal | undefined,
+  check?: PartCheck,
+): ModelSource {
+  let card: PipelineCard | undefined;
+  return {
+    name: requirePath(directory),
+    readPipelineCard() {
+      card = readPipelineCard(directory);
+      if (card !== undefined) check?.(card);
+      return card;
+    },
+    readPipelineVersion: () => readPipelineVersion(directory),
+    selectPart: (part) =>
+      openFolder(
+        locatePipelineEntry(directory, part),
         signal,
-      });
-      const hasNoCode = isPlainModel(loaded.trained) || isVectorIndex(loaded.trained);
-      return hasNoCode ? loaded : attachCode(directory, arena, loaded);
-    }),
-});
+        createPartCheck(directory, card!, part),
+      ),
+    readFitted: (onDisk) =>
+      loadFitted(directory, signal, async (_, arena) => {
+        const loaded = await loadModel(directory, arena, onDisk, {
+          isLongLived: onDisk !== undefined,
+          signal,
+        });
+        check?.({ checksum: loaded.checksum, version: loaded.card.version });
+        const hasNoCode = isPlainModel(loaded.trained) || isVectorIndex(loaded.trained);
+        return hasNoCode ? loaded : attachCode(directory, arena, loaded);
+      }),
+  };
+}

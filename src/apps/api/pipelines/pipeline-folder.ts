@@ -1,5 +1,6 @@
 // Saves a pipeline in a folder. A save replaces the folders of both parts whole, so they may hold nothing of the user's.
 import { readdirSync, readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { attempt } from '../../../base/attempt.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
@@ -10,10 +11,12 @@ import { replaceEntries } from '../../../base/files/staged-folder.ts';
 import { dropSystemFiles } from '../../../base/files/system-files.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import { pipelineCardName } from '../../../models/store/library-models.ts';
-import { isModelFile } from '../../../models/store/model-folder.ts';
+import { cardName, isModelFile } from '../../../models/store/model-folder.ts';
 import type { BaseModel } from '../fitted/fitted-model.ts';
 import { addSignal } from '../options/abort-options.ts';
+import { formatPipelineCard } from './pipeline-card.ts';
 import { partNames, pipelineLayout } from './pipeline-layout.ts';
+import { PipelineModel, type listPipelineParts } from './pipeline-model.ts';
 
 /** The paths below the part at `path` that no save has written. */
 function listForeignFiles(path: string): readonly string[] {
@@ -46,10 +49,7 @@ function checkFolder(directory: string, names: readonly string[]): void {
 /** Replaces the pipeline in `directory`. @throws ERR_CONFIG, ERR_LIMIT, ERR_ABORTED */
 export function savePipeline(
   directory: string,
-  {
-    parts,
-    card,
-  }: { readonly parts: readonly (readonly [string, object])[]; readonly card: string },
+  { parts, fields }: ReturnType<typeof listPipelineParts>,
   wait: LockWait,
 ): Promise<void> {
   const what = `the pipeline ${directory}`;
@@ -59,11 +59,16 @@ export function savePipeline(
     directory,
     { what, layout: pipelineLayout, check, ...wait },
     async (staging) => {
-      for (const [name, part] of parts)
+      const partCards = new Map<string, string>();
+      for (const [name, part] of parts) {
         await (part as Pick<BaseModel, 'save'>).save(
           join(staging, name),
           addSignal({}, wait.signal),
         );
+        const ownName = part instanceof PipelineModel ? pipelineCardName : cardName;
+        partCards.set(name, await readFile(join(staging, name, ownName), 'utf8'));
+      }
+      const card = formatPipelineCard(fields, partCards);
       await writeFileAtomic(join(staging, pipelineCardName), what, [card]);
     },
   );

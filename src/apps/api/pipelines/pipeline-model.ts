@@ -1,7 +1,6 @@
 // A fitted pipeline, and its saved form: a directory with an ordinary saved model for each part.
 //
-//   pipeline.json   { "format": 1, "target": the label column, if it was given by name, "names": those of named steps,
-//                     "offsets": the columns of base margins or exposures that bypass the transformer }
+//   pipeline.json   see pipeline-card.ts
 //   step/           the transformer, unless the pipeline has a single step
 //   model/          the final model, or another pipeline
 //
@@ -13,6 +12,7 @@ import { withSaveQueue } from '#node/base/files/save-queue';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { pipelineCardName } from '../../../models/store/library-models.ts';
+import { parsePipelineCard, type PipelineCard, type PipelineFields } from './pipeline-card.ts';
 import { partNames, pipelineLayout } from './pipeline-layout.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import {
@@ -62,24 +62,17 @@ import type { RowOptions } from '../../../models/anywhere/row-model.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { runMethod } from '../calls/life-cycle.ts';
 
+export { parsePipelineCard };
+
 /** The fitted last part of a pipeline. */
 export type FinalModel<Output, Y, P> = {
   predict(X: Output): Promise<P[]>;
   score(X: Output, y?: Y): Promise<Metrics>;
 };
 
-export type PipelineCard = {
-  readonly format: number;
-  readonly target?: string | undefined;
-  readonly names?: readonly string[] | undefined;
-  readonly offsets?: MarginOptions | undefined;
-};
-
 type CallOptions = AbortOptions & MarginOptions;
 
 const scoreKeys = { ...metadataKeys, signal: true } as const;
-
-const format = 1;
 
 export const readLabelColumn = (X: unknown, name: string) =>
   readValues(X as Data, name, 'y') as Steps<LabelList>;
@@ -308,12 +301,12 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
    * @throws ERR_CONFIG if a part is not a model of the library, or the directory holds other files
    */
   async save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
-    const { parts, card } = listPipelineParts(this);
+    const contents = listPipelineParts(this);
     throwIfAborted(options.signal);
     const path = toPath(directory, 'save takes the path or URL of a folder');
     await withSaveQueue(path, { signal: options.signal }, async (awaitTurn) => {
       const { savePipeline } = await import('#node-lazy/apps/api/pipelines/pipeline-folder');
-      await savePipeline(path, { parts, card }, await awaitTurn());
+      await savePipeline(path, contents, await awaitTurn());
     });
   }
 }
@@ -326,7 +319,7 @@ declareCalls(PipelineModel, {
   save: {},
 });
 
-/** The parts to save, and the text of the card. @throws ERR_CONFIG if a part is not a model of the library */
+/** The parts to save, the other fields of the card, and a card for a file that holds all parts. @throws ERR_CONFIG if a part is not a model of the library */
 export function listPipelineParts(
   pipeline: Pick<PipelineModel<never>, 'step' | 'model' | 'columns'>,
 ) {
@@ -340,13 +333,12 @@ export function listPipelineParts(
     throw configError('save needs a pipeline of models of the library', `your own ${name}`);
   }
   const { target, ...offsets } = pipeline.columns;
-  const card: PipelineCard = {
-    format,
+  const fields: PipelineFields = {
     target,
     names,
     ...(Object.keys(offsets).length > 0 && { offsets }),
   };
-  return { parts, card: `${JSON.stringify(card)}\n` };
+  return { parts, fields, card: `${JSON.stringify({ format: 1, ...fields })}\n` };
 }
 
 /** The path of an entry of the pipeline in `directory`. */
@@ -364,12 +356,4 @@ export const readPipelineVersion = (directory: string): string =>
 export function readPipelineCard(directory: string): PipelineCard | undefined {
   const path = locatePipelineEntry(directory, pipelineCardName);
   return existsSync(path) ? parsePipelineCard(path, () => readFileSync(path, 'utf8')) : undefined;
-}
-
-/** @throws ERR_CHECKPOINT */
-export function parsePipelineCard(path: string, read: () => string): PipelineCard {
-  const card = attempt(() => JSON.parse(read()) as PipelineCard);
-  if (card?.format === format) return card;
-  const rule = `${path} is corrupt, or was written by a newer version`;
-  throw new SystemError('ERR_CHECKPOINT', `${rule}\nsave the pipeline again, or update perpetuum`);
 }
