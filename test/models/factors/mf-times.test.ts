@@ -85,6 +85,56 @@ test('without seasons the half-life is long, and one wild time changes little', 
   assert.ok((await wild.recommend('new')).every(({ item }) => Number(item) >= 80));
 });
 
+test('placeholders and very old events do not lengthen the half-life', async () => {
+  const spoilers = {
+    'year 1': (k) => (k % 50 === 7 ? -719_162 : undefined),
+    'mostly 1970': (k) => (k < 2400 ? 0 : undefined),
+    'old events': (k) => (k % 20 === 7 ? 4 * k : undefined),
+    'year 9999': (k) => (k % 20 === 7 ? 2_932_896 : undefined),
+  };
+  for (const [name, spoil] of Object.entries(spoilers)) {
+    const rows = past.map((row, k) => ({ ...row, day: spoil(k) ?? row.day }));
+    const model = await create({ maxIter: 2 }).fit(rows, byDay);
+    assert.ok(readHalfLife(model).value < 15, `${name}: ${readHalfLife(model).value}`);
+    assert.ok(
+      (await model.recommend('new')).every(({ item }) => Number(item) >= 80),
+      name,
+    );
+  }
+});
+
+test('updates shorten the half-life of a steady past only when the demand changes', async () => {
+  const steady = drawPurchases(5000, { days: 125, seasons: false });
+  const first = await create({ maxIter: 2 }).fit(steady.slice(0, 4000), byDay);
+  const update = async (rows, size, options = {}) => {
+    let model = first;
+    for (let at = 0; at < rows.length; at += size)
+      model = await create({ warmStart: model, maxIter: 1, ...options }).fit(
+        rows.slice(at, at + size),
+      );
+    return model;
+  };
+  const longest = readHalfLife(first).value;
+  assert.is(readHalfLife(await update(steady.slice(4000), 250)).value, longest);
+  const changed = steady.slice(4000).map((row) => ({ ...row, item: 500 + (row.item % 30) }));
+  for (const size of [100, 1000]) {
+    const model = await update(changed, size);
+    assert.ok(readHalfLife(model).value < 30, `${size}: ${readHalfLife(model).value}`);
+    assert.ok((await model.recommend('new')).every(({ item }) => Number(item) >= 500));
+  }
+  assert.is(readHalfLife(await update(changed, 500, { halfLife: 400 })).value, 400);
+});
+
+test('a history without ratings counts each event once, unless the ratings are explicit', async () => {
+  const history = [{ item: 3 }, { item: 5 }];
+  const model = await create({ maxIter: 2 }).fit(past);
+  const rated = history.map((event) => ({ ...event, rating: 1 }));
+  assert.equal(await model.recommend(history), await model.recommend(rated));
+  assert.match(await model.recommend([3, 5]).catch(String), /must be an object such as/);
+  const explicit = await create({ implicit: false, maxIter: 1 }).fit(past);
+  assert.match(await explicit.recommend(history).catch(String), /must be a finite number/);
+});
+
 const forms: Record<string, (day: number) => unknown> = {
   ISO: (day) => toDate(day).toISOString(),
   seconds: (day) => day * 86_400,

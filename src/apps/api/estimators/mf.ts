@@ -14,7 +14,7 @@ import { toCell } from '../../../data/cells/values.ts';
 import { extendRatings } from '../../../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
 import { describeMerge, mergePairs } from '../../../data/merge-pairs.ts';
-import { mf, type MfFacts } from '../../../models/factors/mf/model.ts';
+import { isImplicitModel, mf, type MfFacts } from '../../../models/factors/mf/model.ts';
 import type { UserRating, Session, TrainedModel } from '../../../models/core/model.ts';
 import {
   createListedIdMap,
@@ -83,7 +83,10 @@ import { declareAbortable, addSignal, type AbortOptions } from '../options/abort
 import { createSlicer, runCooperatively } from '../../../base/run-cooperatively.ts';
 
 /** A user's rating of an item. */
-export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
+export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user' | 'rating'> & {
+  /** For a model of implicit feedback, the default is 1. */
+  readonly rating?: N;
+};
 
 /** Options of `MatrixFactorizationModel.recommend` and `similarItems`. */
 export type RecommendOptions<Item = Id> = AbortOptions & {
@@ -221,9 +224,7 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
     checkCounts({ top, minRatings });
     const { users, items } = this.#sides;
     const isNew = Array.isArray(user);
-    const ratings = isNew
-      ? selectKnownRatings(user, items, getLabelOffset(this.#fitted.facts))
-      : [];
+    const ratings = isNew ? selectKnownRatings(user, items, this.#fitted) : [];
     const [row = -1] = isNew ? [] : mapIdsToRows([user], users, 'user');
     const excluded = await listExcludedItems(items, options);
     const call = { fitted: this.#fitted, options: addSignal(this.#options, signal), isLazy: true };
@@ -307,15 +308,22 @@ declareAbortable(MatrixFactorizationModel, ['predict']);
 function selectKnownRatings(
   ratings: readonly ItemRating<AnyId, AnyNumber>[],
   items: IdMap,
-  offset: number,
+  { facts }: Fitted<MfFacts>,
 ): UserRating[] {
+  const plain = ratings.findIndex((given) => typeof given !== 'object' || given === null);
+  if (plain >= 0) {
+    const rule = `ratings[${plain}] must be an object such as { item }; for a list of users, call recommendAll`;
+    throw configError(rule, ratings[plain]);
+  }
+  const offset = getLabelOffset(facts);
+  const usual = isImplicitModel({ model: 'mf', facts, tensors: [] }) ? 1 : undefined;
   const known = mapIdsToRows(
     ratings.map(({ item }) => item),
     items,
     'items',
   );
   return ratings.flatMap((given, i) => {
-    const rating = convertRating(given.rating, i) - offset;
+    const rating = convertRating(given.rating === undefined ? usual : given.rating, i) - offset;
     const item = known[i] ?? -1;
     return item < 0 ? [] : [{ item, rating }];
   });

@@ -49,8 +49,11 @@ function visitEvents(
   return runCooperatively(visit(), signal);
 }
 
-/** `sample`: evenly spaced times, sorted. `latest` and `span` ignore a few wild times, such as the year 9999. */
-export type Timeline = Readonly<Record<'latest' | 'span', number>> & {
+/**
+ * `sample`: evenly spaced times, sorted. `latest` ignores a few wild times. `span` is that of most events, and `recentSpan` the
+ * span that they would have at the rate of the latest tenth.
+ */
+export type Timeline = Readonly<Record<'latest' | 'span' | 'recentSpan', number>> & {
   readonly sample: Float64Array;
 };
 
@@ -59,7 +62,7 @@ const sampledTimes = 4096;
 export const findQuantile = (sorted: Float64Array, level: number): number =>
   sorted[Math.floor(level * (sorted.length - 1))]!;
 
-export async function measureTimeline(session: Session, data: Ratings): Promise<Timeline> {
+async function sampleTimes(session: Session, data: Ratings) {
   const stride = Math.ceil(data.count / sampledTimes);
   const own = { sample: [] as number[], last: -Infinity };
   let before = sumBy(data.countsByHost?.slice(0, session.world.rank).flat() ?? []);
@@ -71,15 +74,60 @@ export async function measureTimeline(session: Session, data: Ratings): Promise<
   });
   const hosts = await gatherFromShards(session, data, own);
   const sample = Float64Array.from(hosts.flatMap((host) => host.sample)).sort();
-  const [early = 0, late = 0, later = 0] = [0.01, 0.98, 0.99].map((q) => findQuantile(sample, q));
-  const latest = Math.min(Math.max(...hosts.map(({ last }) => last)), later + 3 * (later - late));
-  return { sample, latest, span: latest - early };
+  return { sample, last: Math.max(...hosts.map(({ last }) => last)) };
+}
+
+/** Placeholders are at most so many `values`, after a `gap` of so many times the span of the later half of the other events. */
+const placeholders = { values: 3, gap: 20 };
+
+/** The first of the placeholders in the future, such as 9999-12-31; undefined without any. They are a minority of the events. */
+function findPlaceholder(sample: Float64Array, halfLife = 0): number | undefined {
+  const distinct = [...new Set(sample)];
+  return distinct
+    .slice(1)
+    .slice(-placeholders.values)
+    .find((time) => {
+      const others = sample.subarray(0, sample.indexOf(time));
+      const last = others.at(-1)!;
+      const step = last - (distinct[distinct.indexOf(last) - 1] ?? last);
+      const span = Math.max(last - findQuantile(others, 0.5) || step, halfLife);
+      return 2 * others.length > sample.length && span > 0 && time - last > placeholders.gap * span;
+    });
+}
+
+/** Placeholders in the future become the oldest time, as missing times are. `saved`: of the model of a warm start. */
+export async function measureTimeline(
+  session: Session,
+  data: Ratings,
+  saved: Recency | undefined,
+): Promise<Timeline> {
+  let { sample, last } = await sampleTimes(session, data);
+  const placeholder = findPlaceholder(sample, saved?.halfLife);
+  if (placeholder !== undefined) {
+    const oldest = Math.min(sample[0]!, saved?.latest ?? Infinity);
+    const replace =
+      ({ times }: Events) =>
+      (first: number, end: number) => {
+        for (let k = first; k < end; k++) if (times[k]! >= placeholder) times[k] = oldest;
+      };
+    await visitEvents(session, data, replace, true);
+    ({ sample, last } = await sampleTimes(session, data));
+  }
+  const at = (level: number) => findQuantile(sample, level);
+  const own = Math.min(last, at(0.99) + 3 * (at(0.99) - at(0.98)));
+  // A batch may be too small to show that a time is wild, so each event advances the model by at most a half-life.
+  const reach = saved ? saved.latest + data.count * saved.halfLife : Infinity;
+  const latest = Math.max(Math.min(own, reach), saved?.latest ?? -Infinity);
+  // Placeholders in the past, such as 1970-01-01, must not stretch the span.
+  const span = Math.min(latest - at(0.01), 8 * (latest - at(0.5)) || Infinity);
+  const previous = sample.findLast((time) => time < latest) ?? latest;
+  return { sample, latest, span, recentSpan: 10 * (latest - Math.min(at(0.9), previous)) };
 }
 
 /** Terms are rounded to multiples of this. Their sums are then exact, and so the same on any number of hosts. */
 const quantum = 2 ** -24;
 
-/** Counts the events of at least `minRating` up to the time `until`: see trends.ts. */
+/** Counts the events of at least `minRating` between two times: see trends.ts. */
 export async function countSales(
   session: Session,
   data: Ratings,
@@ -87,8 +135,9 @@ export async function countSales(
     halfLife,
     latest,
     minRating,
+    after = -Infinity,
     until = Infinity,
-  }: Recency & { readonly minRating: number; readonly until?: number },
+  }: Recency & { readonly minRating: number; readonly after?: number; readonly until?: number },
 ): Promise<Sales> {
   const { arena } = session.host;
   const [mark, rate] = [arena.mark(), Math.LN2 / halfLife];
@@ -97,7 +146,7 @@ export async function countSales(
   const [recent, all] = [sums.subarray(0, data.items), sums.subarray(data.items)];
   await visitEvents(session, data, ({ items, values, times }) => (first, last) => {
     for (let k = first; k < last; k++) {
-      if (values[k]! < minRating || times[k]! > until) continue;
+      if (values[k]! < minRating || times[k]! <= after || times[k]! > until) continue;
       const weight = Math.exp(rate * Math.min(0, times[k]! - latest));
       recent[items[k]!]! += Math.floor(weight / quantum + 0.5) * quantum;
       all[items[k]!]! += 1;

@@ -14,6 +14,7 @@ import { addPartitionSums } from '../../core/solver/buffers.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { improvementTolerance, type Metrics } from '../../core/options/options.ts';
 import { shiftPredictions, type NumberPredictions } from '../../core/predict/predictions.ts';
+import { storeFloats } from '../../core/prepare/row-columns.ts';
 import { runLocal } from '../../core/train/run.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import { gatherFromShards, hasShardedUsers, packUserRows } from './gather.ts';
@@ -52,24 +53,32 @@ import { mfPredict, findUsedRows } from './predict.ts';
 import { evaluateRanking, scoreTestUsers } from './evaluate-ranking.ts';
 import { countSales, createDecay, measureTimeline, weighEvents, type Timeline } from './events.ts';
 import { resolveHalfLife } from './half-life.ts';
+import { packCandidates, type Candidates } from './half-life-update.ts';
 import { likedThreshold, rankingTopK } from './ranking.ts';
 import { findSimilarItems, listRatedUsers, recommend } from './recommend.ts';
 import { rankedUserLimit, sampleTestUsers } from './test-users.ts';
 import { trainBatch } from './train-batch.ts';
 import { applyTrends, readSales, removeTrends } from './trends.ts';
 
-export type { MfFacts } from './packed.ts';
+export { isImplicitModel, type MfFacts } from './packed.ts';
+
+/** `candidates`: set in an update that chooses its half-life. */
+type Times = { readonly timeline: Timeline; readonly candidates: Candidates | undefined };
 
 async function resolve(
   session: Session,
   request: TrainRequest<Ratings, MfOptionValues, MfFacts>,
   resolver: Resolver<Chosen>,
-): Promise<Timeline | undefined> {
+): Promise<Times | undefined> {
   const options = applyMfRules(request, resolver);
   if (!request.data.hasTimes) return undefined;
-  const timeline = await measureTimeline(session, request.data);
-  await resolveHalfLife(session, { ...request, options }, { resolver, timeline });
-  return timeline;
+  const timeline = await measureTimeline(session, request.data, request.from?.facts.recency);
+  const candidates = await resolveHalfLife(
+    session,
+    { ...request, options },
+    { resolver, timeline },
+  );
+  return { timeline, candidates };
 }
 
 /** Trains on the ratings, and adds the result to the model of a warm start unless they include its own. */
@@ -127,19 +136,30 @@ async function trainFactors(session: Session, request: MfRequest) {
 async function trainWithTimes(
   session: Session,
   request: MfRequest,
-  { timeline, minRating }: { readonly timeline: Timeline; readonly minRating: number },
+  { timeline, candidates, minRating }: Times & { readonly minRating: number },
 ) {
   const { arena } = session.host;
   const { data, from, options } = request;
   const saved = from?.facts.recency;
-  // A batch may be too small to show that a time is wild, so each event advances the model by at most a half-life.
-  const reach = saved ? saved.latest + data.count * options.halfLife! : Infinity;
-  const latest = Math.max(Math.min(timeline.latest, reach), saved?.latest ?? -Infinity);
+  const { latest } = timeline;
   const recency = { halfLife: options.halfLife!, latest };
   const sales = await countSales(session, data, { ...recency, minRating });
   const weigh = options.implicit ? createDecay(recency, timeline.sample) : undefined;
   const weighted = await weighEvents(session, data, weigh);
   const fit = await trainFactors(session, { ...request, data: weighted });
+  const trained = { model: 'mf', facts: fit.facts, tensors: fit.tensors };
+  if (candidates && fit.isAdded) {
+    const recent = candidates.recent[candidates.halfLives.indexOf(recency.halfLife)]!;
+    const { facts, tensors } = applyTrends(
+      arena,
+      trained,
+      { recent, all: candidates.all },
+      recency,
+    );
+    const { halfLifeScores, values, shape } = packCandidates(candidates);
+    const tensor = { name: 'candidateSales', shape, at: storeFloats(arena, values) };
+    return { ...fit, facts: { ...facts, halfLifeScores }, tensors: [...tensors, tensor] };
+  }
   if (from && saved && fit.isAdded) {
     const { recent, all } = readSales(arena, from);
     const decay = 2 ** ((saved.latest - latest) / recency.halfLife);
@@ -148,7 +168,6 @@ async function trainWithTimes(
       sales.all[item]! += all[row] ?? 0;
     });
   }
-  const trained = { model: 'mf', facts: fit.facts, tensors: fit.tensors };
   const { facts, tensors } = applyTrends(arena, trained, sales, recency);
   return { ...fit, facts, tensors };
 }
@@ -156,7 +175,7 @@ async function trainWithTimes(
 async function train(
   session: Session,
   request: MfRequest,
-  timeline: Timeline | undefined,
+  times: Times | undefined,
 ): Promise<FitResult<MfFacts>> {
   const { data, test, from } = request;
   const { implicit } = request.options;
@@ -166,8 +185,8 @@ async function train(
   // The users are taken first, because the training rewrites the ratings.
   const sample =
     test && (await sampleTestUsers(session, { data: test, seen: data }, { minRating, limit }));
-  const { isAdded: _, ...fit } = timeline
-    ? await trainWithTimes(session, request, { timeline, minRating })
+  const { isAdded: _, ...fit } = times
+    ? await trainWithTimes(session, request, { ...times, minRating })
     : await trainFactors(session, request);
   if (sample === undefined) return fit;
   const trained = { model: 'mf', facts: fit.facts, tensors: fit.tensors };

@@ -22,6 +22,11 @@ export type ChoiceFacts = {
 /** Describes the trends of a model that was trained with times: see trends.ts. Both are in the unit of the times. */
 export type Recency = Readonly<Record<'halfLife' | 'latest', number>>;
 
+/** The half-lives that updates compare, and the log loss of each on the latest `sales`: see half-life-update.ts. */
+export type HalfLifeScores = Readonly<Record<'halfLives' | 'losses', readonly number[]>> & {
+  readonly sales: number;
+};
+
 /** Facts about a factorization in model.json. */
 export type MfFacts = Pick<
   Ratings,
@@ -40,6 +45,7 @@ export type MfFacts = Pick<
   /** Absent in implicit models and models saved by older versions. Those rank items by predicted rating. */
   readonly choices?: ChoiceFacts;
   readonly recency?: Recency;
+  readonly halfLifeScores?: HalfLifeScores;
   /** Absent in models of older versions: see `getFitSettings`. */
   readonly fit?: FitSettings;
   /** The number of ratings of each item, and which users have any, packed by counts.ts. */
@@ -79,6 +85,8 @@ export function mfState(stored: StateRules): void {
     stored.check(isValid, '"recency" must have a positive "halfLife" and a time "latest"');
     stored.floats('itemSales', [items, 3]);
   }
+  const scores = stored.fact('halfLifeScores') as HalfLifeScores | undefined;
+  if (scores) stored.floats('candidateSales', [items, scores.halfLives?.length]);
   const choices = stored.fact('choices') as ChoiceFacts | undefined;
   if (choices === undefined) return;
   stored.floats('userChoices', [users, choices.nComponents]);

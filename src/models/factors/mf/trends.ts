@@ -14,6 +14,11 @@ import { rankingFactors, type MfFacts, type Recency } from './packed.ts';
 /** The exponent and k. They ranked best on the purchases of a shop, in a backtest on three dates (bench/recommend). */
 const [trendPower, priorSales] = [0.75, 3];
 
+/** With fewer recent sales, trends are noise, and a half-life could only win by chance. */
+export const minRecentSales = 200;
+
+export const roundHalfLife = (halfLife: number) => Number(halfLife.toPrecision(2));
+
 export type Sales = Readonly<Record<'recent' | 'all', Float64Array>>;
 type Mf = TrainedModel<MfFacts>;
 
