@@ -37,6 +37,7 @@ const knownKeys = [
   ...modelKeys,
   'name',
   'canStopEarly',
+  'canResetLocal',
   'foldsEachPush',
   'exactPrefetch',
   'sharded',

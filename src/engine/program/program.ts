@@ -318,6 +318,8 @@ export type Program<
     setup: Setup<Options, Data>,
     part: { readonly partition: number; readonly rows: number },
   ): LocalState;
+  /** Allows a warm start, in which `ctx.local` has its initial values again. Set it unless the tables add up the local state. */
+  readonly canResetLocal?: boolean;
   /** Private state of one worker, made before its first push, and again when a saved run resumes. */
   start(ctx: Context<Options, Data> & LocalRows & { readonly worker: number }): State;
   /** Declares rows that the next push reads, of tables with access `rows`. Called before the runtime waits for the rows. */

@@ -61,6 +61,12 @@ function applyWarmStart(
   const unsaved = isShortForm(program) ? program.model.unsavedState : undefined;
   if (unsaved !== undefined)
     throwConfigError(msg`${unsaved}, which a model does not store\nremove --warm-start`);
+  // A sampler would add its new assignments to the counts of the old ones.
+  if (program.local !== undefined && program.canResetLocal !== true) {
+    const rule = 'this program keeps state in ctx.local, which a model does not store';
+    const remedy = 'if its tables do not depend on that state, give it canResetLocal: true';
+    throwConfigError(msg`${rule}\nremove --warm-start; or, ${remedy}`);
+  }
   checkStableIndices(from, data);
   return withSavedTables(program, toTrainedTables(host.arena, from.tensors));
 }

@@ -105,6 +105,8 @@ export type Learning<
     setup: TypedSetup<ProgramOptions<O>, Data>,
     part: { readonly partition: number; readonly rows: number },
   ): Local;
+  /** Allows a warm start, in which `ctx.local` has its initial values again. Set it unless the tables add up the local state. */
+  readonly canResetLocal?: boolean;
   /** Private state of a worker, `ctx.state`. It is not saved: a resumed run creates it again. */
   start?(
     ctx: Omit<Context<ProgramOptions<O>>, 'data'> &
@@ -400,7 +402,7 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
   const definition = program as AnyLearning;
   checkLoading(definition);
   const { name = defaultProgramName, options = {}, batch, stop, predict, load } = definition;
-  const { maxIter = stop === undefined ? 10 : 100 } = definition;
+  const { maxIter = stop === undefined ? 10 : 100, canResetLocal = false } = definition;
   const countSteps = (setup: Setup<PassOptions>): number => {
     const rows = typeof batch === 'function' ? batch(setup) : batch;
     if (rows === undefined) return 1;
@@ -428,7 +430,7 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
     checkpoint: () => ({}),
     canRepartition: (setup) =>
       definition.local === undefined && definition.tables(setup).some(isReplicated),
-    ...(definition.local !== undefined && { local: definition.local }),
+    ...(definition.local !== undefined && { local: definition.local, canResetLocal }),
     // A pass begins when all workers have finished the previous one, so that its sums are complete.
     barrier: (clock, setup) => clock % countSteps(setup) === 0,
     foldsEachPush: definition.reads !== undefined,

@@ -30,6 +30,7 @@ const common = [
   'batch',
   'tables',
   'local',
+  'canResetLocal',
   'start',
   'reads',
   'push',
