@@ -61,13 +61,13 @@ function extendCategories(
     return { ...feature, categories: appendCategories(feature.categories, column, limit) };
   }
   if (feature.kind !== 'category') return feature;
-  // A small first batch takes an identifier for categories. It stops growing where a training set would have dropped it.
+  // A small first batch takes an identifier for categories. Only such a column has a limit: a first fit has none for a named one.
   const { length } = feature.categories;
   const isIdentifier =
-    length > DEFAULT_MAX_CATEGORIES &&
+    length <= limits.categoriesMax &&
     table?.categorical === undefined &&
     !hasRecurringValues(length, feature.cells ?? Infinity);
-  const limit = isIdentifier ? length : limits.categoriesMax;
+  const limit = isIdentifier ? limits.categoriesMax : Infinity;
   const categories = appendCategories(feature.categories, column, limit);
   // `layOut` sets the position of the indicator.
   return { ...feature, categories, ...(column.missing > 0 && { missing: 0 }) };

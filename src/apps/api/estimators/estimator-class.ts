@@ -20,6 +20,7 @@ import {
   keepAcceptedParams,
   transientOptions,
 } from '../options/saved-params.ts';
+import { findContinuedModel, isEmptyBatch } from './empty-batch.ts';
 import type { Batches } from './partial-fit.ts';
 import { unfittedPrototype } from './unfitted.ts';
 import { findAdvice } from '../options/option-advice.ts';
@@ -133,10 +134,12 @@ type MethodContext = {
   readonly bind: (options: object) => Readonly<Record<string, FitMethod>>;
   readonly check: CallCheck;
   readonly register: (fitted: object) => object;
+  readonly model: ModelSpec;
+  readonly batches: Batches;
 };
 
 /** The public methods, such as `fit`. A call with a signal of its own runs as if the estimator had that signal. */
-function createMethods(options: object, { bind, check, register }: MethodContext) {
+function createMethods(options: object, { bind, check, register, ...series }: MethodContext) {
   const { signal: own } = options as AbortOptions;
   const methods = Object.entries(bind(options)).map(([name, usual]) => {
     const run = async (args: never[]) => {
@@ -146,6 +149,8 @@ function createMethods(options: object, { bind, check, register }: MethodContext
       const [next, ...others] = dropMapArguments(data.slice(fit.length));
       for (const argument of [fit.length === 1 ? dropLabels(next) : next, ...others])
         check(argument, {});
+      const kept = isEmptyBatch(data) && (await findContinuedModel(name, options, series));
+      if (kept) return kept;
       try {
         return register(await fit(...data));
       } catch (error) {
@@ -190,7 +195,7 @@ export function createEstimatorClass<
       this.#configure(params);
     }
 
-    #configure(given: object): void {
+    #configure(given: object, batches = this.#batches): void {
       const params: AbortOptions = rules.dropReplaced(captureOptions(given));
       const options = withWarnings(params?.onWarning, () => rules.resolve(params));
       this.params = params;
@@ -200,13 +205,13 @@ export function createEstimatorClass<
         snapshot: () =>
           this.constructor === Estimator ? Object.assign(new Estimator(params), this) : this,
       });
-      const bind = (own: object) => createMembers(own as never, check, this.#batches);
+      const bind = (own: object) => createMembers(own as never, check, batches);
       const register = (fitted: object) => {
         const [own, contents] = [listLastingParams(params, fitted), findFitted(fitted)];
         const all = contents ? addInheritedParams(own, contents, rules) : own;
         return registerEstimator(fitted, new Estimator(all));
       };
-      Object.assign(this, createMethods(options, { bind, check, register }));
+      Object.assign(this, createMethods(options, { bind, check, register, model, batches }));
     }
 
     clone(changes?: object): Estimator {

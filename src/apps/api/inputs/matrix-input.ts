@@ -68,6 +68,7 @@ export function prepareMatrix(
 ): MatrixInput {
   const { labels, like, extend } = options;
   let X = given as Numbers;
+  if (Array.isArray(X) && X.length === 0) throw configError('the data must have rows', 'no rows');
   // The sparse rows of a warm start may lack columns. They may also add some, unless the model's columns have names.
   const isBatch = like !== undefined && extend === true && isSparse(X);
   if (isBatch && isSparse(X)) X = { ...X, columns: Math.max(X.columns, like.columns) };
