@@ -103,21 +103,21 @@ const FACTOR_CURVATURE: f32 = 4;
  * ±`range`, because zeros are a saddle point. A feature with an f32 in `peaks`, unless that address is 0, starts with smaller
  * factors and steps, so that its largest value cannot throw the model off.
  *
- * Counts and accumulators are not saved. For each of its occurrences now, a feature with a saved weight counts `earlierShare` more,
- * and starts with the squared gradient `earlierSquare`; for its factors, times `squaredNorm` · their mean square, in place of s².
+ * Accumulators are not saved. `earlierCounts`, unless 0, has an f32 for each feature: its occurrences in earlier trainings. For each,
+ * it starts with the squared gradient `earlierSquare`; for its factors, times `squaredNorm` · their mean square, in place of s².
  */
 export function fm_initialize(
   count: i32, hasFactors: i32, nComponents: i32, outputs: i32, rowBytes: i32, savedBytes: i32, seed: u32,
-  range: f32, rate: f32, root: f32, constant: f32, linear: f32, earlierShare: f32, earlierSquare: f32, squaredNorm: f32,
-  features: usize, counts: usize, peaks: usize, saved: usize, out: usize,
+  range: f32, rate: f32, root: f32, constant: f32, linear: f32, earlierSquare: f32, squaredNorm: f32,
+  features: usize, counts: usize, earlierCounts: usize, peaks: usize, saved: usize, out: usize,
 ): void {
   const rankBytes = hasFactors ? <usize>padRank(nComponents) << 2 : 0, outputBytes = <usize>outputs << 2;
   for (let i = 0; i < count; i++, out += rowBytes) {
     const j = item(features, i), n = item(counts, j), peak = peaks ? load<f32>(peaks + (<usize>j << 2)) : 0;
     const factorSquares = boundStep(rate, FACTOR_CURVATURE * peak * peak), weights = out + <usize>outputs * rankBytes;
     const unit = n > 0 && hasFactors ? range / sqrt(sqrt(factorSquares)) / <f32>2147483648.0 : 0, key = mix(seed, j);
-    const first = saved + <usize>j * <usize>savedBytes, earlier = saved && load<f32>(first + (nComponents << 2)) != 0 ? <f32>n : 0;
-    store<i32>(weights + outputBytes, fm_penalties(<f32>n + earlier * earlierShare, peak, root, constant, linear));
+    const first = saved + <usize>j * <usize>savedBytes, earlier = earlierCounts ? load<f32>(earlierCounts + (<usize>j << 2)) : 0;
+    store<i32>(weights + outputBytes, fm_penalties(<f32>n + earlier, peak, root, constant, linear));
     for (let k = 0, from = first; k < outputs; k++, from += (nComponents + 1) << 2) {
       let savedSquares: f32 = 0;
       for (let f = 0; hasFactors && f < nComponents; f++) {

@@ -75,9 +75,22 @@ function layOut(lab: Lab, machine: ReturnType<typeof createMachine>, replicated:
   const frequent = lab.output(new Float32Array((3 * wide) / 4));
   const first = [...machine.intercept, 0, ...machine.intercept.map(() => 1)];
   const rare = lab.output(Float32Array.from(upTo((3 * narrow) / 4), (i) => first[i] ?? 0));
-  const source = [4 * width, 1, 0.1, 0.25, 0.5, 2, 1, 0, 0, 1] as const;
-  kernels.fm_initialize(3, 1, rank, outputs, wide, ...source, listed, countsAt, 0, saved, frequent);
-  const rest = [listed + 16, countsAt, 0, saved, rare + narrow] as const;
+  const source = [4 * width, 1, 0.1, 0.25, 0.5, 2, 1, 0, 1] as const;
+  kernels.fm_initialize(
+    3,
+    1,
+    rank,
+    outputs,
+    wide,
+    ...source,
+    listed,
+    countsAt,
+    0,
+    0,
+    saved,
+    frequent,
+  );
+  const rest = [listed + 16, countsAt, 0, 0, saved, rare + narrow] as const;
   kernels.fm_initialize(2, 0, rank, outputs, narrow, ...source, ...rest);
   const expand = (list?: Int32Array) => {
     const count = list?.length ?? features;
@@ -135,9 +148,16 @@ onEveryBuild('fm_initialize continues saved features, and penalizes long tails',
   const out = lab.output(new Float32Array(24));
   const [penalty, earlier] = [
     [1, 4, 2],
-    [3, 0.5, 8],
+    [0.5 / 3, 8],
   ];
-  const addresses = [lab.input(Int32Array.of(0, 1, 2)), counted, peaks, saved, out];
+  const addresses = [
+    lab.input(Int32Array.of(0, 1, 2)),
+    counted,
+    lab.input(Float32Array.of(12, 0, 0)),
+    peaks,
+    saved,
+    out,
+  ];
   lab.kernels.fm_initialize(3, 1, 4, 1, 32, 20, 1, 0.1, 0.25, ...penalty, ...earlier, ...addresses);
   const readRow = (j) => {
     const [penalties] = lab.i32(out + 32 * j + 20, 1);

@@ -1,10 +1,9 @@
 // Turns label texts into class numbers. Each block numbers its labels in order of appearance. Classes have a fixed
 // order, so each block's numbers are remapped.
 import { msg, type Message } from '../../base/message.ts';
-import { joinTags, parseBoolean } from '../cells/categories.ts';
+import { addClassNames, areNumbers, toClassKey } from '../cells/class-order.ts';
 import { isMissingLabel } from '../missing.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
-import { isNumber } from '../probe/cells.ts';
 import { splitLabelTexts, type KernelStep, type ParsedBlock } from '../tasks.ts';
 import type { ParsedFiles, LocatedBlock } from './files.ts';
 import { createYielder, distinctLabels, gatherLabels } from './labels.ts';
@@ -46,9 +45,9 @@ export function buildClassMap(
   return { classes: known ?? classes, toTarget, unknown, unknownClasses, warnings };
 }
 
-/** The known classes, followed by the labels that are none of them. */
+/** The known classes, and the labels that are none of them. */
 export function extendClasses(known: readonly string[], texts: Iterable<string>): string[] {
-  return [...known, ...buildClassMap(new Set(texts), known).unknownClasses];
+  return addClassNames(known, buildClassMap(new Set(texts), known).unknownClasses);
 }
 
 /** The field `unknownClasses` of a data set; absent if there are none. */
@@ -161,33 +160,6 @@ export function describeSimilarLabels(
   const difference = isShort ? 'case and abbreviation' : 'capitals';
   const rule = `labels differ only in ${difference} (${list}) and count as ${labels.length} classes`;
   return msg`${rule}; ${remedy} them ${groups.length}`;
-}
-
-/**
- * True if all labels are numbers. Codes such as 01 are not, and neither are versions such as 1.1 beside 1.10, or
- * integers that float64 would round. `true` and `false` are numbers beside 1 and 0.
- */
-function areNumbers(labels: readonly string[]): boolean {
-  const numbers = labels.filter((text) => Number.isNaN(parseBoolean(text)));
-  if (numbers.length < labels.length)
-    return numbers.length > 0 && numbers.every((text) => /^[01](\.0+)?$/.test(text));
-  const values = new Map<number, string>();
-  return labels.every((text) => {
-    if (!isNumber(text) || /^[+-]?0\d/.test(text) || isRounded(text)) return false;
-    const value = Number(text);
-    const other = values.get(value) ?? text;
-    values.set(value, text);
-    return Number.isInteger(value) || other.length === text.length;
-  });
-}
-
-const isRounded = (text: string) => /^-?\d{16,}$/.test(text) && String(Number(text)) !== text;
-
-/** "+1", "1", "1.0" and "true" are one class when all labels are numbers. */
-function toClassKey(text: string, numeric: boolean): string {
-  if (!numeric) return joinTags(text);
-  const truth = parseBoolean(text);
-  return String(Number.isNaN(truth) ? Number(text) : truth);
 }
 
 function sortClassKeys(texts: ReadonlySet<string>, numeric: boolean): string[] {

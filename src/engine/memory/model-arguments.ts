@@ -81,7 +81,7 @@ export const modelArguments = {
   columns_describe: ['storage', 'count', 'step', 'directory', 'd', 'scale', 'weights', 'K', 'stats'],
   fm_classify: ['first', 'last', 'minCount', 'nComponents', 'outputs', 'savedBytes', 'counts', 'saved', 'map', 'histogram'],
   fm_place: ['first', 'last', 'replicated', 'frequent', 'counts', 'map', 'next', 'features', 'uses'],
-  fm_initialize: ['count', 'hasFactors', 'nComponents', 'outputs', 'rowBytes', 'savedBytes', 'seed', 'range', 'rate', 'root', 'constant', 'linear', 'earlierShare', 'earlierSquare', 'squaredNorm', 'features', 'counts', 'peaks', 'saved', 'out'],
+  fm_initialize: ['count', 'hasFactors', 'nComponents', 'outputs', 'rowBytes', 'savedBytes', 'seed', 'range', 'rate', 'root', 'constant', 'linear', 'earlierSquare', 'squaredNorm', 'features', 'counts', 'earlierCounts', 'peaks', 'saved', 'out'],
   fm_expand: ['first', 'last', 'nComponents', 'outputs', 'replicated', 'frequentBytes', 'rareBytes', 'list', 'map', 'head', 'tail', 'rare', 'out'],
   fm_split: ['rows', 'rowStart', 'feature', 'value', 'map', 'frequent', 'frequentValues', 'rare', 'rareValues', 'ends', 'work'],
   fm_update: ['rows', 'nComponents', 'classes', 'mean', 'deviation', 'seed', 'held', 'rate', 'interceptRate', 'outlierSquare', 'frequent', 'frequentValues', 'rare', 'rareValues', 'ends', 'target', 'weight', 'intercept', 'totals', 'work'],

@@ -3,6 +3,7 @@
 import { upgradeFacts } from '../../base/stored-names/facts.ts';
 import { SystemError } from '../../base/errors.ts';
 import { hashToHex } from '../../base/sha256.ts';
+import { sortClasses } from '../store/class-layout.ts';
 import type { NamedTensor } from '../store/tensors.ts';
 import { describeEarlyStop } from '../core/save/early-stop.ts';
 import { splitTargetsWith } from '../core/save/targets.ts';
@@ -149,6 +150,6 @@ export const createOpener =
     // oxlint-disable-next-line no-console -- browsers and edge runtimes have no other channel
     if (warning !== undefined) console.warn(warning);
     return addOptionChecks(
-      openModel({ model, facts: upgradeFacts({ model, facts }), tensors }, openers),
+      openModel(sortClasses({ model, facts: upgradeFacts({ model, facts }), tensors }), openers),
     );
   };

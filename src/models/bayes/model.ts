@@ -320,7 +320,6 @@ export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
     if (stored.fact('distribution') === 'gaussian') stored.floats('variances', shape);
     if (stored.fact('hasRangeFactors') !== undefined) stored.floats('rangeFactors', [shape[1]!]);
   },
-  // New classes have no rows so far, and `addSaved` leaves them out.
   axes: () => ({
     tensors: {
       sums: { column: 1 },
@@ -328,7 +327,6 @@ export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
       absentRows: { column: 1 },
       rangeFactors: { column: 0, initial: 1 },
     },
-    learnsFromOneClass: true,
   }),
   sampleWeights: { scale: 'given' },
   train: resolveThenTrain(resolve, train),

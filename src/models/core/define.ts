@@ -31,7 +31,7 @@ import { addShuffling } from './prepare/shuffling.ts';
 import { isScalingNonzeros } from './settings/settings.ts';
 import { listFittedTensors, type FitMetrics, type FitResult } from './train/fit-result.ts';
 import { withFittingMethods } from './train/fit-threads.ts';
-import { addSeenWeight } from './warm-start/evidence.ts';
+import { addSeenWeight, describeShare } from './warm-start/evidence.ts';
 import { withPreservedWeights } from './warm-start/keep-weights.ts';
 import { checkSamples, checkWarmStart } from './warm-start/warm-start-checks.ts';
 
@@ -101,7 +101,8 @@ async function finishTraining(
   };
   const facts = { ...shared, ...own };
   const fitted = { model: name, facts, tensors: listFittedTensors(state, facts, addresses) };
-  const { trained: unscored = fitted, updateShare } = (await warm?.finish(fitted)) ?? {};
+  const ownShare = Number(results.settings?.options['updateShare']?.value ?? 1);
+  const { trained: unscored = fitted, updateShare } = (await warm?.finish(fitted, ownShare)) ?? {};
   if (evaluate !== undefined || test !== undefined) await session.arrived?.(unscored);
   const {
     facts: extraFacts,
@@ -114,8 +115,9 @@ async function finishTraining(
   const report = { trained, metrics: { ...metrics, ...tested }, clocks, stalenessHistogram };
   const outcome = { ...noTolerance, ...results, ...evaluation, ...report, policy, workers };
   if (updateShare === undefined) return outcome;
-  const share = { value: updateShare, source: 'trial', by: 'update-share' } as const;
-  const settings = { options: { ...outcome.settings?.options, updateShare: share } };
+  const settings = {
+    options: { ...outcome.settings?.options, updateShare: describeShare(updateShare) },
+  };
   if (updateShare === 1) return { ...outcome, settings };
   // The metrics of the training describe the fit to the batch, which is not the model.
   const { topics: _, path: __, ...limited } = outcome;
@@ -169,7 +171,7 @@ function assembleModel(definition: Definition): Defined<Samples, OptionTable> {
       const session = withDataPartitions(outer, model, given);
       const options = resolveOptions(table, given.options);
       const warm = await prepareWarmStart(session, given, model, definition);
-      if (warm?.unchanged) return warm.unchanged;
+      if (warm?.outcome) return warm.outcome;
       const request = { ...given, ...warm?.request };
       const typed = { ...request, options, scalesNonzeros: isScalingNonzeros(request) };
       const isEach = request.data.targets !== undefined && !multiTarget;

@@ -103,7 +103,6 @@ export function declarePointAxes(
       },
     }),
     remap: remapEntries,
-    learnsFromOneClass: true,
   };
 }
 

@@ -1,5 +1,7 @@
 // The axes of a network's tensors, for warm starts: columns index the first layer, and classes the last.
 import type { Axes, TensorAxes } from '../core/warm-start/axes.ts';
+import { toOutputShifts } from '../core/warm-start/class-rates.ts';
+import { copyFloats, replaceFloats } from '../core/warm-start/open-scales.ts';
 import type { TrainedModel } from '../core/model.ts';
 import { evaluateNet } from './predict.ts';
 import { updateScaling } from './update-scaling.ts';
@@ -32,6 +34,11 @@ export function netAxes(from: TrainedModel<NetFacts>): Axes<NetFacts> {
     fixedColumns: !isDense,
     fixedClasses,
     sharedParameters: 'updated hidden layers',
+    shiftScores(arena, trained, shifts) {
+      const biases = copyFloats(arena, trained, `bias${last}`);
+      const own = toOutputShifts(shifts, biases.length);
+      return replaceFloats(arena, trained, { [`bias${last}`]: biases.map((x, k) => x + own[k]!) });
+    },
     measureLoss: async (...args) => (await evaluateNet(...args)).loss,
   };
 }

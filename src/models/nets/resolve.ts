@@ -7,7 +7,12 @@ import { trialShare } from '../core/holdout/trial-folds.ts';
 import type { Session } from '../core/model.ts';
 import type { Resolver } from '../core/settings/resolver.ts';
 import { hasEndedEarly } from '../core/train/run.ts';
-import { chooseUpdateShare, type Validation } from '../core/warm-start/evidence.ts';
+import {
+  computeBatchShare,
+  hasOneClass,
+  chooseUpdateShare,
+  type Validation,
+} from '../core/warm-start/evidence.ts';
 import { readValidationLoss } from './best-pass.ts';
 import { chooseRelativeDelta } from './huber-delta.ts';
 import {
@@ -95,6 +100,9 @@ async function waitOnPlateau(
   };
 }
 
+/** A single class has no optimum, and no validation loss that could end its training. */
+const oneClassEpochs = 10;
+
 export async function resolveNet(
   session: Session,
   request: NetRequest,
@@ -102,7 +110,9 @@ export async function resolveNet(
 ) {
   const { data, options, maxIter, from } = request;
   const { fixed } = resolver;
-  const stopsEarly = options.nIterNoChange > 0;
+  const stopsEarly = options.nIterNoChange > 0 && !hasOneClass(request);
+  if (hasOneClass(request))
+    resolver.applyRule('one-class', { updateShare: computeBatchShare(request) });
   const isLengthOpen =
     (maxIter ?? fixed.epochs) === undefined && stopsEarly && options.task !== 'autoencoder';
   const hasTrial = isLengthOpen && needsTrial(request, fixed);
@@ -120,7 +130,8 @@ export async function resolveNet(
     options.nIterNoChange === defaultPatience
       ? await waitOnPlateau(session, request, created)
       : created;
-  const { batchSize, epochs, learningRate } = chooseRunDefaults(trainer.split, options, trainer);
+  const { batchSize, learningRate, ...usual } = chooseRunDefaults(trainer.split, options, trainer);
+  const epochs = hasOneClass(request) ? oneClassEpochs : usual.epochs;
   const settings: NetSettings = {
     validationFraction,
     ...resolver.applyRule('network-steps', { batchSize }),

@@ -19,6 +19,8 @@ import { isAddress } from '../../base/files/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { serializeCard, parseCard, readCardMetadata } from './card.ts';
+import { findSortedClasses } from './class-layout.ts';
+import { moveClassesOnHost } from './host-classes.ts';
 import { loadTensor, openTensors } from './on-disk-rows.ts';
 import type { Tensor, TrainedModel } from '../core/model.ts';
 import {
@@ -246,7 +248,8 @@ export async function loadModel(
     // It has always had a checksum, and has no rules to be validated by.
     if (isIndex && !parsed.sealed)
       throw new SystemError('ERR_CHECKPOINT', `${directory}: ${cardName} lacks its checksum`);
-    const onDisk = isIndex ? ['points'] : await selectOnDisk(parsed);
+    const sorted = findSortedClasses(parsed.card);
+    const onDisk = isIndex ? ['points'] : !sorted && (await selectOnDisk(parsed));
     const staysOnDisk = (tensor: Tensor, all: readonly Tensor[]) => {
       if (tensor.type === 'U8') return false;
       if (typeof onDisk === 'boolean') return onDisk && areLarge([tensor]);
@@ -257,12 +260,18 @@ export async function loadModel(
     // A downloaded model is a private copy already.
     const needsCopy = isLongLived && folder === directory && !isIndex;
     const mark = arena.mark();
-    return readWeights(folder, parsed, { arena, staysOnDisk, needsCopy, signal }).catch(
-      (thrown: unknown) => {
-        arena.release(mark);
-        throw thrown;
-      },
-    );
+    const loaded = await readWeights(folder, parsed, {
+      arena,
+      staysOnDisk,
+      needsCopy,
+      signal,
+    }).catch((thrown: unknown) => {
+      arena.release(mark);
+      throw thrown;
+    });
+    if (sorted === undefined) return loaded;
+    const trained = moveClassesOnHost(arena, loaded.trained, sorted);
+    return { ...loaded, card: { ...loaded.card, facts: trained.facts }, trained };
   };
   if (isAddress(directory)) {
     return (await import('./remote-model.ts')).withRemoteModel(directory, load);

@@ -104,7 +104,7 @@ const points = (count: number, kinds: string) =>
     return { x: x!, y: y!, kind };
   });
 
-test('classifiers keep absent classes, append new ones, and are not changed by a single class', async () => {
+test('classifiers keep absent classes, add new ones, and are not taken over by a single class', async () => {
   const predictKinds = (model: P.ClassificationModel<P.AnyLabel>, kinds: string) =>
     points(kinds.length, kinds)
       .map((row) => model.predictOne(row))

@@ -26,9 +26,9 @@ const completeRow = { ...row, income: 3100 };
  * people write them: dates, durations, units, decimal commas.
  */
 const files = [
-  ['anywhere.js', 43_400, 'neighbours'],
-  ['anywhere-nets.js', 27_200, 'dnn'],
-  ['anywhere-tables.js', 26_700, 'logistic'],
+  ['anywhere.js', 45_100, 'neighbours'],
+  ['anywhere-nets.js', 28_900, 'dnn'],
+  ['anywhere-tables.js', 28_600, 'logistic'],
 ] as const;
 
 for (const [name, most, saved] of files) {

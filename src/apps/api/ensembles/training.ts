@@ -5,6 +5,7 @@ import { configError, SystemError, throwConfigError } from '../../../base/errors
 import { listIndices, sumBy } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps } from '../../../base/steps.ts';
+import { sortClassNames } from '../../../data/cells/class-order.ts';
 import { createCellParser } from '../../../data/cells/parser.ts';
 import { toNumber } from '../../../data/cells/values.ts';
 import { rescaleWeights } from '../../../engine/dataset/rows/weight-scale.ts';
@@ -112,7 +113,8 @@ function listClasses(members: readonly TrainedMember[]) {
       labels.push(listLabels(model)[k]!);
     });
   }
-  return { classes, labels };
+  const sorted = sortClassNames(classes);
+  return { classes: sorted, labels: sorted.map((name) => labels[classes.indexOf(name)]!) };
 }
 
 /** `classifies`: undefined if it is not known yet. @throws ERR_CONFIG for a part of the other task */

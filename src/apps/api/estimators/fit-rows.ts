@@ -213,9 +213,10 @@ async function completeRows(
 /** Classes of a warm start's model keep their types, also if the batch lacks them. */
 function addLabelTypes(fitted: Fitted, saved: Fitted | undefined, classes: readonly ClassLabel[]) {
   const isTyped = saved !== undefined && ('labels' in saved.facts || 'labelType' in saved.facts);
-  const savedLabels = isTyped ? readClassLabels(saved.facts) : undefined;
-  const labels = classes.map((label, k) => savedLabels?.[k] ?? label);
+  const savedLabels = isTyped ? readClassLabels(saved.facts) : [];
+  const byName = new Map(savedLabels.map((label, k) => [saved!.facts.classes![k], label]));
   const { facts } = fitted;
+  const labels = classes.map((label, k) => byName.get(facts.classes![k]) ?? label);
   return { ...fitted, facts: { ...facts, ...createLabelMetadata(labels, facts.classes!) } };
 }
 

@@ -45,7 +45,6 @@ import type { TreeMembers } from './tree-members.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
 import { truncateModel } from './truncate.ts';
-import { createRowMarker } from '../metrics/column-classes.ts';
 import { isInFamily } from '../../../models/traits/families.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 
@@ -85,7 +84,6 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   readonly summary: FitSummary;
   /** The class labels, in the order of the predicted probabilities. */
   readonly classes: readonly L[];
-  readonly #markRow: (row: number[]) => number[];
   readonly #predictor: Predictor<L>;
 
   constructor(fitted: Fitted, options: FitOptions) {
@@ -93,7 +91,6 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     const { facts } = fitted;
     const classes = readClassLabels(facts) as readonly L[];
     this.classes = classes;
-    this.#markRow = createRowMarker(classes);
     this.#predictor = new Predictor<L>(this, fitted, options, {
       labels: 'class',
       read: (predictions) => copyRows(predictions, ({ best }, row) => classes[best[row]!]!),
@@ -173,7 +170,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
       copyRows(predictions, ({ probabilities }, row) => {
         const copy = new Array<number>(length);
         for (let k = 0; k < length; k++) copy[k] = convert(probabilities![row * length + k]!);
-        return this.#markRow(copy);
+        return copy;
       }),
     );
   }
@@ -230,7 +227,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     checks: PredictOneOptions = {},
   ): number[] {
     checkCalibrated(this.#predictor.fitted);
-    return this.#markRow(this.#predictor.prepareRowModel(row, checks).predictProba(row, checks));
+    return this.#predictor.prepareRowModel(row, checks).predictProba(row, checks);
   }
 
   /**

@@ -7,6 +7,7 @@ import { limits } from '../../../base/limits.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { readTensors } from '../../../models/anywhere/tensors.ts';
 import { findModel } from '../../../models/registry.ts';
+import { sortClasses } from '../../../models/store/class-layout.ts';
 import { parseCard, readCardMetadata } from '../../../models/store/card.ts';
 import { pipelineCardName } from '../../../models/store/library-models.ts';
 import { cardName, weightsName } from '../../../models/store/model-folder.ts';
@@ -118,7 +119,7 @@ async function readFitted(
     };
   });
   for (const steps of copies) await runCooperatively(steps, signal);
-  const contents = { model: card.model, facts: readCardMetadata(card), tensors };
+  const contents = sortClasses({ model: card.model, facts: readCardMetadata(card), tensors });
   return restoreFitted(contents, { name, card }, await findModel(card.model));
 }
 

@@ -4,9 +4,9 @@ import { forEachRange, type Steps } from '../../../base/steps.ts';
 import { configError } from '../../../base/errors.ts';
 import { toCell, toNumber } from '../../../data/cells/values.ts';
 import type { SamplesOptions } from '../../../data/load/sample-options.ts';
+import { addClassNames } from '../../../data/cells/class-order.ts';
 import {
   createMissingTest,
-  appendLabels,
   checkLabel,
   encodeLabels,
   indexLabels,
@@ -127,7 +127,7 @@ function encodeClasses(
 ) {
   if (like === undefined) return (keepsLabelTexts ? indexLabelTexts : indexLabels)(distinct);
   if (extend !== true) return { ...encodeLabels(distinct, like.classes), classes: like.classes };
-  const names = appendLabels(like.classes, distinct);
+  const names = addClassNames(like.classes, encodeLabels(distinct, like.classes).unknownClasses);
   return { ...encodeLabels(distinct, names), classes: restoreClassTypes(names, distinct) };
 }
 

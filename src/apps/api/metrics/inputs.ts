@@ -26,7 +26,6 @@ import {
   throwAmbiguous,
   type ScoredModel,
 } from './positive-label.ts';
-import { findColumnClasses } from './column-classes.ts';
 import { cellCost, forEachInSteps } from '../../../base/steps.ts';
 
 /** Options of all metric functions. */
@@ -246,7 +245,7 @@ function findScoredClass(rows: ScoredRows, rules: ScoreRules, scored: ScoredMode
 /** The true classes, and the scores as rows × classes. One value p for a row becomes 1 − p and p. */
 export function* encodeScores(actual: Labels, scores: ClassScores, given: ScoreRules) {
   const scored = findScoredModel(actual);
-  const known = findColumnClasses(scores?.[0]) ?? scored.classes;
+  const known = scored.classes;
   const options = { ...(known && { classes: known }), ...omitUndefined(given) } as ScoreRules;
   const { findRow, weights, ...rows } = selectLabelledRows<ClassScores[number]>(
     actual,

@@ -4,6 +4,7 @@ import type { Schema } from '../../../engine/dataset/schema.ts';
 import type { SampleFacts } from '../../core/model/facts.ts';
 import { countOffsetDigits } from '../../core/prepare/label-offset.ts';
 import { readPositiveClass } from '../../metrics/positive-class.ts';
+import { sortClasses } from '../../store/class-layout.ts';
 import { allModels } from '../all-models.ts';
 import { createRowExplainer, type RowExplainer } from '../explain.ts';
 import { openModel, type RowModel, type SavedModel } from '../row-model.ts';
@@ -28,9 +29,10 @@ export type PageModel = {
 
 /** `card`: the content of model.json, for a model of a table. */
 export function openPageModel(card: Omit<SavedModel, 'tensors'>, weights: Uint8Array): PageModel {
-  const stored = upgradeFacts(card) as PageModel['facts'];
+  const sorted = sortClasses({ ...card, facts: upgradeFacts(card), tensors: readTensors(weights) });
+  const stored = sorted.facts as PageModel['facts'];
   const facts = { ...stored, schema: nameAllColumns(stored.schema) };
-  const saved = { model: card.model, facts, tensors: readTensors(weights) };
+  const saved = { model: card.model, facts, tensors: sorted.tensors };
   return {
     model: openModel(saved, allModels),
     positiveClass: readPositiveClass(facts),

@@ -124,7 +124,7 @@ async function reduceSums({ world }: Session, rows: number, local: Sums): Promis
 }
 
 /** Statistics of the rows of all hosts, the same on each host. */
-async function computeFeatureStats(
+export async function computeFeatureStats(
   session: Session,
   data: Samples,
   classes: readonly string[],

@@ -6,6 +6,8 @@
 import { toOptionText } from '../../../base/option-text.ts';
 import { listClassWeights, type ClassWeight } from './class-weights.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { sumBy } from '../../../base/lists.ts';
+import { omitUndefined } from '../../../base/optional-fields.ts';
 import { msg } from '../../../base/message.ts';
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -14,7 +16,7 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import { scanHosts } from '../parallel/host-scan.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import type { Definition } from '../model/definition.ts';
-import type { Session } from '../model.ts';
+import type { AnyFacts, Session, TrainRequest } from '../model.ts';
 import { type Option, text } from '../options/options.ts';
 import { readLabels } from './read-labels.ts';
 
@@ -36,21 +38,39 @@ async function sumOverHosts(
   return local.map((_, i) => Math.fround(all.reduce((sum, host) => sum + host[i]!, 0)));
 }
 
-/** Multiplies the weights so that every class has the same sum, except classes whose rows all weigh 0. */
+/**
+ * Multiplies the weights so that every class has the same sum, except classes whose rows all weigh 0. `earlier`: the weight of
+ * each class in other rows, which count too. Returns the sums before that.
+ */
 export async function balanceClassWeights(
   session: Session,
   data: Samples,
   weights: Float64Array,
-): Promise<void> {
+  earlier: readonly number[] = [],
+): Promise<readonly number[]> {
   const classes = readLabels(session.host.arena, data);
   const local = new Array<number>(data.classes.length).fill(0);
   weights.forEach((weight, row) => (local[classes[row]!]! += weight));
-  const totals = await sumOverHosts(session, local);
-  const perClass = data.rows / totals.filter((total) => total > 0).length;
+  const totals = (await sumOverHosts(session, local)).map((sum, k) => sum + (earlier[k] ?? 0));
+  const perClass = (data.rows + sumBy(earlier)) / totals.filter((total) => total > 0).length;
   weights.forEach((weight, row) => {
     const total = totals[classes[row]!]!;
     weights[row] = total > 0 ? (weight * perClass) / total : 0;
   });
+  return totals;
+}
+
+/** The weight of each class in all trainings so far, which a model with balanced classes saves. */
+export const readClassTotals = (facts: AnyFacts) =>
+  facts['classTotals'] as readonly number[] | undefined;
+
+/** A small batch has chance shares of the classes, so it is balanced together with the earlier rows. */
+function listEarlierTotals(request: TrainRequest<Samples, unknown>) {
+  const { data, from, isIncremental } = request;
+  const totals = (from && readClassTotals(from.facts)) ?? [];
+  const isPart =
+    isIncremental === true || 'lacksClasses' in request || weightOf(data) < sumBy(totals);
+  return isPart ? totals : [];
 }
 
 /** Multiplies by `factor` / `divisor` in place. `map` would box every number. */
@@ -84,39 +104,46 @@ export function withSampleWeights(model: Definition): Definition {
   const { byClass = false, scale = 'mean' } = model.sampleWeights ?? {};
   const scaleWeights = async (
     session: Session,
-    data: Samples,
+    request: TrainRequest<Samples, unknown>,
     classWeight: ClassWeight,
-  ): Promise<Samples> => {
+  ): Promise<{ readonly data: Samples; readonly classTotals?: readonly number[] | undefined }> => {
+    const { data } = request;
     const isByClass = classWeight !== 'none';
     if (isByClass && data.classes.length === 0) {
       const why = data.targets ? 'supports only one target' : 'is for classification';
       const rule = msg`--class-weight ${toOptionText(classWeight)} ${why}, but ${data.targets ? 'several' : 'numbers'} are predicted here`;
       throw new SystemError('ERR_CONFIG', msg`${rule}: remove it`);
     }
-    if (!isByClass && (data.weights === undefined || scale === 'counts')) return data;
+    if (!isByClass && (data.weights === undefined || scale === 'counts')) return { data };
     const { arena } = session.host;
     const { sum = data.rows, unit = 1 } = data.weights ?? {};
     const weights = countWeights(arena, data) ?? new Float64Array(countLocalRows(data)).fill(1);
     if (scale === 'given') rescale(weights, unit, 1);
     else rescale(weights, data.rows, sum);
-    if (classWeight === 'balanced') await balanceClassWeights(session, data, weights);
-    else if (isByClass) {
+    const total = scale === 'given' ? sum * unit : data.rows;
+    let classTotals: readonly number[] | undefined;
+    if (classWeight === 'balanced') {
+      const earlier = listEarlierTotals(request).map((weight) => (weight * total) / sum);
+      const totals = await balanceClassWeights(session, data, weights, earlier);
+      classTotals = totals.map((weight) => Math.fround((weight * sum) / total));
+    } else if (isByClass) {
       const factors = listClassWeights(classWeight, data.classes);
       readLabels(arena, data).forEach((k, row) => (weights[row]! *= factors[k]!));
     }
-    const total = scale === 'given' ? sum * unit : data.rows;
     const at = allocateRowValues(arena, weights);
     const balanced = isByClass && ({ byClass: true, areWhole: false } as const);
-    return { ...data, weights: { ...data.weights, at, total, sum, ...balanced } };
+    return {
+      data: { ...data, weights: { ...data.weights, at, total, sum, ...balanced } },
+      classTotals,
+    };
   };
   const train: Definition['train'] = async (session, request) => {
     const classWeight = (byClass && (request.options['classWeight'] as ClassWeight)) || 'none';
-    const data = await scaleWeights(session, request.data, classWeight);
+    const { data, classTotals } = await scaleWeights(session, request, classWeight);
     const fitResult = await model.train(session, { ...request, data });
     const { exposureColumn: exposure } = data;
-    return exposure === undefined
-      ? fitResult
-      : { ...fitResult, facts: { ...fitResult.facts, exposure } };
+    const facts = { ...omitUndefined({ classTotals }), ...fitResult.facts };
+    return { ...fitResult, facts: exposure === undefined ? facts : { ...facts, exposure } };
   };
   return { ...model, train };
 }

@@ -1,5 +1,5 @@
 // What a model declares for warm starts: which axes of its tensors are indexed by column or by class. From this,
-// extend-model.ts makes room for new columns and classes, and keep-absent.ts keeps the parameters of absent ones.
+// extend-model.ts makes room for new columns, and keep-absent.ts keeps the parameters of absent ones.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Metrics } from '../options/options.ts';
@@ -54,7 +54,10 @@ export type UpdateStart = {
   /** The saved model, extended to the batch. */
   readonly from: TrainedModel;
   readonly newColumns?: Uint8Array;
-  readonly savedClassCount: number;
+  /** The indices of the classes that the saved model lacks. */
+  readonly newClasses: readonly number[];
+  /** The batch's rows by class. */
+  readonly rows: readonly number[];
   /** The factor of each class's losses. */
   readonly classWeights: ArrayLike<number>;
 };
@@ -94,13 +97,15 @@ export type Axes<Facts extends AnyFacts = AnyFacts> = {
   /** The model's shape depends on the number of columns or classes in a way that cannot be extended. */
   readonly fixedColumns?: boolean;
   readonly fixedClasses?: boolean;
-  /** The model gains from a batch that has a single class. */
-  readonly learnsFromOneClass?: boolean;
   /** The model learns from pairs of rows that have the same class. */
   readonly needsPairs?: boolean;
   /** The parameters that serve all categories, such as "hidden layers". Training them also affects absent ones. */
   readonly sharedParameters?: string;
   readonly refit?: Refit<Facts> | undefined;
+  /** For a classifier that limits its own update: a copy with a number added to each class's score. See class-rates.ts. */
+  readonly shiftScores?:
+    | ((arena: Arena, model: TrainedModel, shifts: readonly number[]) => TrainedModel)
+    | undefined;
   /** Required with `masksAbsent`: the weighted sum of the log losses of all hosts' rows, divided by their number. */
   measureLoss?(session: Session, model: TrainedModel<Facts>, data: Samples): Promise<number>;
   /** Completes the extended model from the batch, before the training. It must not change the tensors that it gets. */

@@ -9,9 +9,13 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, SharedFacts } from '../model.ts';
 import { weightOf } from '../prepare/sample-weights.ts';
 
-type Update = {
+/** See `findLackingClasses`. A warm start adds it to the request of its training. */
+type LackingClasses = 'some' | 'all but one';
+
+export type Update = {
   readonly data: Samples;
   readonly from?: { readonly facts: SharedFacts } | undefined;
+  readonly lacksClasses?: LackingClasses;
 };
 
 /** The mean loss of a fold's validation rows, by the saved and by the updated model. */
@@ -47,26 +51,41 @@ export const hasClearGain = (fold: Validation, isLogLoss: boolean): boolean =>
  * So false alarms grow with the logarithm of the rows, and not with the number of updates.
  */
 export function showsChange(update: Update, folds: readonly Validation[], isLogLoss: boolean) {
+  if (update.lacksClasses) return false;
   // The length of the update was chosen on these rows, and can fit one of them exactly.
   const free = folds.map((fold) => ({ ...fold, rows: fold.rows - 1 }));
   return measureEvidence(free, isLogLoss) + Math.log(computeBatchShare(update) || 1) > minEvidence;
 }
 
-/** True if the batch lacks a class that chance would have included, or lacks one and has a new one. `rows`: by class. */
-export function omitsClass({ data, from }: Update, rows: readonly number[]): boolean {
-  const { classes = [], seen } = from!.facts;
+/**
+ * Set if the batch has a single class, or lacks one that chance would have included. It then cannot be all rows so far, and its
+ * validation rows would reward a model that forgets the other classes. So it counts by its share. `rows`: by class.
+ */
+export function findLackingClasses(
+  { data, from }: Update,
+  rows: readonly number[],
+): LackingClasses | undefined {
+  if (rows.filter((count) => count > 0).length === 1) return 'all but one';
   const countExpected = (k: number) =>
-    data.rows * (seen?.classes?.[k]?.share ?? 1 / classes.length);
-  return rows.some(
-    (count, k) => count === 0 && (rows.length > classes.length || countExpected(k) > minEvidence),
-  );
+    data.rows * (from!.facts.seen?.classes?.[k]?.share ?? 1 / rows.length);
+  return rows.some((count, k) => count === 0 && countExpected(k) > minEvidence)
+    ? 'some'
+    : undefined;
 }
+
+export const lacksClasses = (update: Update): boolean => update.lacksClasses !== undefined;
+
+export const hasOneClass = (update: Update): boolean => update.lacksClasses === 'all but one';
 
 /** The batch's share of all rows so far; 0 if the saved model has not counted its own. */
 export function computeBatchShare(update: Update): number {
   const { seenWeight = Infinity } = addSeenWeight(update);
   return Math.min(1, weightOf(update.data) / seenWeight);
 }
+
+/** The setting `updateShare` of a model that limit-update.ts limits. */
+export const describeShare = (value: number) =>
+  ({ value, source: 'trial', by: 'update-share' }) as const;
 
 export function sayShare({ say }: Session, share: number, advice: Message = ''): void {
   const kept = `the batch gets ${Number((100 * share).toPrecision(2))}% of the weight`;
@@ -84,6 +103,6 @@ export function chooseUpdateShare(
 ): number {
   if (showsChange(update, folds, update.data.classes.length > 0)) return 1;
   const share = computeBatchShare(update);
-  sayShare(session, share, msg`; --${option} keeps the whole update`);
+  if (!update.lacksClasses) sayShare(session, share, msg`; --${option} keeps the whole update`);
   return share;
 }

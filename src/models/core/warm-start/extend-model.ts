@@ -3,6 +3,7 @@
 import type { Dataset, Samples } from '../../../engine/dataset/dataset.ts';
 import { mapColumns } from '../../../engine/dataset/schema.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import { moveClassesOnHost } from '../../store/host-classes.ts';
 import { splitShape, viewFloats, type Axes } from './axes.ts';
 import { mapIdsToModelRows, throwWarmStartError } from './warm-start-checks.ts';
 import type { Tensor, TrainedModel, ColumnFacts } from '../model.ts';
@@ -19,7 +20,7 @@ type Growth = {
 };
 
 /** A copy of an f32 tensor that is longer along one axis. */
-export function growTensor(arena: Arena, tensor: Tensor, growth: Growth): Tensor {
+function growTensor(arena: Arena, tensor: Tensor, growth: Growth): Tensor {
   const { axis, length, mapping, initial = 0 } = growth;
   const { outer, length: before, inner } = splitShape(tensor.shape, axis);
   if (before === length) return tensor;
@@ -46,11 +47,18 @@ export function findColumnMapping({ facts }: TrainedModel, data: Samples): Int32
   return mapColumns(schema, data.schema, features!);
 }
 
+/** The indices of the batch's classes that the saved model lacks. */
+export function listNewClasses({ facts }: TrainedModel, classes: readonly string[]): number[] {
+  const known = new Set(facts.classes);
+  return [...classes.keys()].filter((k) => !known.has(classes[k]!));
+}
+
 /** @throws ERR_CONFIG if the batch has new columns or classes, and the model cannot grow */
-function checkGrowth({ model, facts }: TrainedModel<ColumnFacts>, data: Samples, axes: Axes): void {
+function checkGrowth(from: TrainedModel<ColumnFacts>, data: Samples, axes: Axes): void {
+  const { model, facts } = from;
   const { classes, features } = facts;
   const remedy = 'remove these rows, or train a new model on all rows';
-  const added = data.classes[classes.length];
+  const added = data.classes[listNewClasses(from, data.classes)[0] ?? -1];
   if (added !== undefined && axes.fixedClasses === true) {
     const rule = `this ${model} model cannot add classes to its ${classes.length}`;
     throwWarmStartError(`${rule}, and the data has the new class "${added}"`, remedy);
@@ -63,11 +71,18 @@ function checkGrowth({ model, facts }: TrainedModel<ColumnFacts>, data: Samples,
 
 /**
  * For a user's program, which does not declare the axes of its tables. Their rows can only stay where they are.
- * @throws ERR_CONFIG if the batch moves a column, a user or an item
+ * @throws ERR_CONFIG if the batch moves a class, a column, a user or an item
  */
 export function checkStableIndices(from: TrainedModel, data: Dataset): void {
   const remedy = 'remove these rows, or train a new model on all rows';
   const rule = 'the tables of a custom algorithm have a fixed size';
+  const classes = data.kind === 'ratings' ? [] : data.classes;
+  const shifting = classes.find((name, k) => name !== (from.facts.classes?.[k] ?? name));
+  if (shifting !== undefined)
+    throwWarmStartError(
+      `${rule}, and the new class "${shifting}" would shift the later ones`,
+      remedy,
+    );
   if (data.kind === 'samples') {
     const moved = findColumnMapping(from, data)?.findIndex((to, column) => to !== column) ?? -1;
     if (moved < 0) return;
@@ -87,27 +102,24 @@ export function checkStableIndices(from: TrainedModel, data: Dataset): void {
 /** Returns the model with parameters for all columns and classes of `data`. @throws ERR_CONFIG */
 export function extendModel(
   arena: Arena,
-  from: TrainedModel<ColumnFacts>,
+  saved: TrainedModel<ColumnFacts>,
   data: Samples,
   axes: Axes,
 ): TrainedModel {
-  checkGrowth(from, data, axes);
+  checkGrowth(saved, data, axes);
   const { columns, classes, columnNames, schema } = data;
+  const from = moveClassesOnHost(arena, saved, classes);
   const mapping = findColumnMapping(from, data);
   const remapped = mapping && axes.remap?.(arena, from, { data, columns: mapping });
   const tensors = (remapped ?? from.tensors).map((tensor) => {
-    const { column, class: byClass, initial = 0 } = axes.tensors?.[tensor.name] ?? {};
+    const { column, initial = 0 } = axes.tensors?.[tensor.name] ?? {};
     const growth = { length: columns, initial, ...(mapping && { mapping }) };
-    const wide =
-      column === undefined ? tensor : growTensor(arena, tensor, { axis: column, ...growth });
-    if (byClass === undefined) return wide;
-    return growTensor(arena, wide, { axis: byClass, length: classes.length });
+    return column === undefined ? tensor : growTensor(arena, tensor, { axis: column, ...growth });
   });
   const { exposure } = from.facts;
   const facts = {
     ...from.facts,
     features: columns,
-    classes,
     columnNames,
     ...(schema && { schema }),
     ...(typeof exposure === 'number' && { exposure: mapping?.[exposure] ?? exposure }),

@@ -119,7 +119,7 @@ export async function measureColumnUnits(
 type ClassUpdate = {
   /** The batch's rows by class. */
   readonly rows: readonly number[];
-  readonly savedClassCount: number;
+  readonly newClasses: readonly number[];
   readonly axes: Axes;
   /** From `measureColumnUnits`. */
   readonly units?: Float64Array | undefined;
@@ -134,13 +134,13 @@ type ClassUpdate = {
 export function keepAbsentClasses(
   arena: Arena,
   update: Update,
-  { rows, savedClassCount, axes, units }: ClassUpdate,
+  { rows, newClasses, axes, units }: ClassUpdate,
 ): void {
   const tensors = [...pairTensors(arena, update, axes, (tensor) => tensor.class)];
   const compared = units
     ? [...pairTensors(arena, update, axes, (own) => (own.inDataUnits ? own.class : undefined))]
     : tensors;
-  const present = [...rows.keys()].filter((k) => k < savedClassCount && rows[k]! > 0);
+  const present = [...rows.keys()].filter((k) => !newClasses.includes(k) && rows[k]! > 0);
   for (const absent of [...rows.keys()].filter((k) => rows[k] === 0)) {
     const distances = present.map((k) => measureDistance(compared, [absent, k], units));
     const least = minBy(distances, Number);

@@ -2,8 +2,9 @@
 // would forget the earlier rows.
 //
 //   the batch may include the earlier rows, or the call changes the model     the fit replaces the saved model
+//   the batch lacks classes (evidence.ts)                                     the batch's share of the step towards the fit
 //   validation rows show a clear gain (evidence.ts)                           the step towards the fit that validates best
-//   otherwise                                                                 the batch's share of it
+//   otherwise                                                                 the batch's share of that step
 import { collective } from '../../../base/collective.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { minBy, sumBy } from '../../../base/lists.ts';
@@ -24,18 +25,24 @@ import type { ClassPredictions, NumberPredictions } from '../predict/predictions
 import { classWeightOptions, resolveClassWeights } from '../prepare/class-weights.ts';
 import { readLabels } from '../prepare/read-labels.ts';
 import { balancedWeights } from '../prepare/row-columns.ts';
-import { countWeights, weightOf } from '../prepare/sample-weights.ts';
+import { countWeights, readClassTotals, weightOf } from '../prepare/sample-weights.ts';
 import { hasEndedEarly } from '../train/run.ts';
 import type { Axes, PartialUpdate, UpdateStart } from './axes.ts';
-import { addSeenWeight, computeBatchShare, omitsClass, sayShare, showsChange } from './evidence.ts';
+import { findRateShifts } from './class-rates.ts';
+import {
+  addSeenWeight,
+  computeBatchShare,
+  hasOneClass,
+  lacksClasses,
+  sayShare,
+  showsChange,
+} from './evidence.ts';
 import { keepAbsentClasses, measureColumnUnits } from './keep-absent.ts';
 import { poolStats } from './pool-stats.ts';
 import { findChangedOption } from './saved-options.ts';
 
 type Batch = Omit<UpdateStart, 'classWeights'> & {
   readonly model: Model<Samples>;
-  /** The batch's rows by class. */
-  readonly rows: readonly number[];
   readonly axes: Axes;
 };
 type Update = Batch & UpdateStart;
@@ -59,7 +66,9 @@ const readEarlierWeight = ({ facts }: TrainedModel) =>
   facts.seenWeight ?? (facts['rows'] as number | undefined);
 
 /** True if the batch may be all rows so far, as when a training continues. */
-function mayIncludeEarlierRows({ from, data }: Update['request'], fitted: TrainedModel): boolean {
+function mayIncludeEarlierRows(request: Update['request'], fitted: TrainedModel): boolean {
+  if (lacksClasses(request)) return false;
+  const { from, data } = request;
   const { facts, settings } = from!;
   const [earlier, weight] = [readEarlierWeight(from!), Math.fround(weightOf(data))];
   const areSame = haveSameMeans(facts, fitted.facts);
@@ -75,8 +84,11 @@ function listClassFactors({ request, rows, from: { facts } }: Batch): ArrayLike<
   const given = resolveClassWeights(resolveOptions(classWeightOptions, options), data);
   if (given !== 'balanced') return given;
   const { seen, seenWeight = 0 } = facts;
+  const classTotals = readClassTotals(facts);
   return balancedWeights(
-    rows.map((count, k) => count + seenWeight * (seen?.classes?.[k]?.share ?? 0)),
+    rows.map(
+      (count, k) => count + (classTotals?.[k] ?? seenWeight * (seen?.classes?.[k]?.share ?? 0)),
+    ),
   );
 }
 
@@ -132,10 +144,10 @@ async function keepShare(
   update: Update,
   part: Pick<PartialUpdate, 'data' | 'fitted' | 'share'>,
 ): Promise<TrainedModel> {
-  const { axes, from, request, rows } = update;
+  const { axes, from, rows, newClasses } = update;
   const trained = await (axes.refit!.blend ?? keepSaved)(session, { ...update, ...part });
-  // A class that is absent by chance must get rarer, or a series of small batches would inflate the rare ones.
-  if (omitsClass(request, rows)) {
+  // A new class would otherwise take the rows of the absent ones.
+  if (newClasses.length > 0 && rows.includes(0)) {
     const units = await measureColumnUnits(session, part.data, axes);
     keepAbsentClasses(session.host.arena, { from, tensors: trained.tensors }, { ...update, units });
   }
@@ -194,7 +206,7 @@ async function chooseShare(session: Session, update: Update): Promise<number> {
   const larger = blend ? steps.filter((step) => step > own) : [1];
   const least = weighsEarlierRows ? own : 0;
   const shares = [...new Set([...larger, own, least])];
-  if (await hasEndedEarly(session)) return own;
+  if (lacksClasses(request) || (await hasEndedEarly(session))) return own;
   const folds = await validate(session, update, shares).catch(ignoreRefusal);
   const sumLosses = (share: number) =>
     sumBy(folds, ({ rows, losses }) => rows * losses.get(share)!);
@@ -206,6 +218,28 @@ async function chooseShare(session: Session, update: Update): Promise<number> {
   const share = sumLosses(own) <= sumLosses(least) ? own : least;
   sayShare(session, share);
   return share;
+}
+
+/** For a model that has limited its own update to `share`: gives its classes their rates. All hosts must call this. */
+export async function matchClassRates(
+  session: Session,
+  batch: Batch,
+  { fitted, share }: { readonly fitted: TrainedModel; readonly share: number },
+): Promise<TrainedModel> {
+  const { model, request, from, axes, rows } = batch;
+  if (axes.shiftScores === undefined || rows.length === 0 || share === 0 || share === 1)
+    return fitted;
+  const shiftScores = (shifts: readonly number[]) =>
+    axes.shiftScores!(session.host.arena, fitted, shifts);
+  const shifts = await findRateShifts(session, {
+    data: request.data,
+    share,
+    classWeights: listClassFactors(batch),
+    from,
+    predict: (own, trained, part) => model.predict(own, trained, part, { probabilities: true }),
+    shiftScores,
+  });
+  return shiftScores(shifts);
 }
 
 /** Returns the model to save, and the share of the update that it has, unless `fitted` needs no limit. All hosts must call this. */
@@ -228,7 +262,7 @@ export async function limitUpdate(
   }
   const whole = { ...fitted, facts: { ...fitted.facts, ...addSeenWeight({ data }) } };
   if (request.isTrial || mayIncludeEarlierRows(request, fitted)) return { trained: whole };
-  const changed = findChangedOption(model, from!, options);
+  const changed = hasOneClass(request) ? undefined : findChangedOption(model, from!, options);
   if (changed !== undefined) {
     const rule = msg`warm start: --${changed} differs from that of the saved model`;
     if (weight < earlier)

@@ -3,10 +3,11 @@
 //   saved model ──▶ extended to the batch ──▶ scales completed ──▶ training ──▶ absent columns and classes restored ──▶ limited
 import { findLostDigits } from '../../../data/load/rounded-formats.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
+import { omitUndefined } from '../../../base/optional-fields.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { findAbsentCategories } from './absent-categories.ts';
 import { hasSharedLayers, type Axes, type WarmBatch } from './axes.ts';
-import { extendModel, findColumnMapping } from './extend-model.ts';
+import { extendModel, findColumnMapping, listNewClasses } from './extend-model.ts';
 import {
   keepAbsentClasses,
   keepAbsentColumns,
@@ -15,7 +16,10 @@ import {
 } from './keep-absent.ts';
 import { fitOpenScales } from './open-scales.ts';
 import { countClassRows } from '../prepare/label-values.ts';
-import { limitUpdate } from './limit-update.ts';
+import { computeFeatureStats } from '../prepare/feature-stats.ts';
+import { readClassTotals, weightOf } from '../prepare/sample-weights.ts';
+import { describeShare, findLackingClasses, type Update } from './evidence.ts';
+import { limitUpdate, matchClassRates } from './limit-update.ts';
 import type {
   Model,
   Session,
@@ -31,11 +35,13 @@ import { averageWithSaved, calibrateAbsentClasses } from './shared-layers.ts';
 
 export type WarmStart = {
   /** The fields of the training request that change. */
-  readonly request: Pick<TrainRequest<Samples>, 'data' | 'from' | 'newColumns' | 'hasNewClasses'>;
-  /** Set if there is nothing to learn from the batch. */
-  readonly unchanged?: TrainOutcome;
-  /** Restores what the batch lacks, limits the update, and carries over the saved metadata that is still valid. */
-  finish(trained: TrainedModel): ReturnType<typeof limitUpdate>;
+  readonly request: Pick<TrainRequest<Samples>, 'data' | 'from' | 'newColumns' | 'hasNewClasses'> &
+    Pick<Update, 'lacksClasses'>;
+  /** Set if the update needs no training on the batch. */
+  readonly outcome?: TrainOutcome;
+  /** Restores what the batch lacks, limits the update, and carries over the saved metadata that is still valid.
+   * `ownShare`: the share of the update that the model's own training has kept. */
+  finish(trained: TrainedModel, ownShare?: number): ReturnType<typeof limitUpdate>;
 };
 
 /** Widens the saved range of each column to that of the batch. Ranges tell `outOfRangeFeatures` what the model has seen. */
@@ -92,22 +98,8 @@ function markNewColumns(columns: number, mapping: Int32Array): Uint8Array {
   return mask;
 }
 
-/** Why the model can learn nothing from a batch with these `rows` by class; undefined if it can. */
-function explainNothingToLearn({ classes }: Samples, rows: readonly number[], axes: Axes) {
-  const present = classes.filter((_, k) => rows[k]! > 0);
-  if (present.length === 1 && !axes.learnsFromOneClass)
-    return `all rows have the class "${present[0]}"`;
-  const lacksPairs = present.length > 0 && rows.every((count) => count <= 1);
-  return axes.needsPairs && lacksPairs ? 'no two rows have the same class' : undefined;
-}
-
-function leaveUnchanged(
-  { warn }: Session,
-  { policy }: TrainRequest<Samples>,
-  trained: TrainedModel,
-  reason: string,
-): TrainOutcome {
-  warn(`warm start: ${reason}, so the model is unchanged; add these rows to a later batch`);
+/** The outcome of an update that has run no training. */
+function reportWithoutRun({ policy }: TrainRequest<Samples>, trained: TrainedModel): TrainOutcome {
   const limits = { converged: null, gap: null, tol: null };
   const run = { clocks: 0, nIter: 0, stalenessHistogram: [], policy, workers: 1 };
   return { trained, objective: NaN, metrics: {}, ...limits, ...run };
@@ -151,7 +143,7 @@ async function restoreAbsent(
   batch: Pick<WarmBatch, 'data'> & Omit<Parameters<typeof keepAbsentClasses>[2], 'units'>,
 ): Promise<void> {
   const { arena } = session.host;
-  const { data, axes, rows, savedClassCount } = batch;
+  const { data, axes, rows, newClasses } = batch;
   const update = { from, tensors: trained.tensors };
   await keepAbsentColumns(session, update, batch);
   const absent = rows.filter((count) => count === 0).length;
@@ -159,20 +151,55 @@ async function restoreAbsent(
   keepAbsentClasses(arena, update, { ...batch, units });
   if (absent === 0 || !hasSharedLayers(axes)) return;
   // The batch speaks only for its share of the classes. A new class has no saved weights to average with.
-  if (data.classes.length === savedClassCount)
-    averageWithSaved(arena, { from, trained }, absent / savedClassCount);
+  if (newClasses.length === 0) averageWithSaved(arena, { from, trained }, absent / rows.length);
   await calibrateAbsentClasses(session, { from, trained }, batch);
 }
 
-/** Prepares a training from `request.from`. @throws ERR_CONFIG if the model cannot be extended to the batch */
-export async function createWarmStart(
+/** The saved facts that no training sets. */
+function listCarriedFacts({ facts }: TrainedModel, { schema, classes }: Samples) {
+  const { operatingPoint, labels, labelType } = facts;
+  return {
+    ...(schema && { schema }),
+    ...(labels && { labels }),
+    ...(labelType !== undefined && { labelType }),
+    ...(operatingPoint !== undefined && classes.length === 2 && { operatingPoint }),
+  };
+}
+
+/** Why a model that compares rows by their classes can learn nothing from these `rows` by class; undefined if it can. */
+function explainMissingPairs(rows: readonly number[]): string | undefined {
+  const present = rows.filter((count) => count > 0);
+  if (present.length === 0) return undefined;
+  if (present.every((count) => count === 1)) return 'no two rows have the same class';
+  return present.length === 1 ? 'no two rows have different classes' : undefined;
+}
+
+/** Stands in for the fit to a single class, which has no optimum. Its `blend` needs only the statistics of the rows. */
+async function skipFit(
+  session: Session,
+  from: TrainedModel,
+  { data, rows }: { readonly data: Samples; readonly rows: readonly number[] },
+): Promise<TrainedModel> {
+  const seen = from.facts.seen && (await computeFeatureStats(session, data, data.classes));
+  const { seen: _, ranges: __, ...facts } = from.facts;
+  const classTotals = readClassTotals(facts)?.map((sum, k) => sum + (rows[k] && weightOf(data))!);
+  return {
+    model: from.model,
+    facts: { ...facts, ...omitUndefined({ seen, classTotals }) },
+    tensors: from.tensors,
+  };
+}
+
+type Updated = { readonly model: Model<Samples>; readonly axes: Axes };
+
+/** The batch, and the saved model extended to it. @throws ERR_CONFIG */
+async function extendToBatch(
   session: Session,
   request: TrainRequest<Samples, ModelOptions, ColumnFacts>,
-  { model, axes }: { readonly model: Model<Samples>; readonly axes: Axes },
-): Promise<WarmStart> {
+  axes: Axes,
+) {
   const { arena } = session.host;
   const saved = request.from!;
-  const { classes, labels, features } = saved.facts;
   const data = completeBatch(request.data, saved.facts);
   const reason = 'the model has no offset for it';
   for (const text of findLostDigits(arena, data, 'warm start', reason)) session.warn(text);
@@ -183,42 +210,67 @@ export async function createWarmStart(
   const from = request.keepsScales
     ? extended
     : await adaptModel(session, extended, { ...request, data, mayStandardize, ...added }, axes);
+  const { seen: _, ranges: __, ...withoutStats } = extended.facts;
+  const unchanged =
+    data.columns === saved.facts.features ? extended : { ...from, facts: withoutStats };
+  return { data, mapping, added, from, unchanged };
+}
+
+/** Prepares a training from `request.from`. @throws ERR_CONFIG if the model cannot be extended to the batch */
+export async function createWarmStart(
+  session: Session,
+  request: TrainRequest<Samples, ModelOptions, ColumnFacts>,
+  { model, axes }: Updated,
+): Promise<WarmStart> {
+  const { arena } = session.host;
+  const saved = request.from!;
+  const { data, mapping, added, from, unchanged } = await extendToBatch(session, request, axes);
   // In a series of batches a class is absent by chance, which is how the model learns that it is rare.
   const rows =
-    classes.length === 0 || request.isIncremental
+    data.classes.length === 0 || request.isIncremental
       ? []
       : await countClassRows(data, { arena, world: session.world });
-  const { operatingPoint, labelType } = saved.facts;
-  const carried = {
-    ...(data.schema && { schema: data.schema }),
-    ...(labels && { labels: [...labels, ...data.classes.slice(labels.length)] }),
-    ...(labelType !== undefined && { labelType }),
-    ...(operatingPoint !== undefined && data.classes.length === 2 && { operatingPoint }),
+  const newClasses = listNewClasses(saved, data.classes);
+  const lacksClasses = newClasses.length === 0 && findLackingClasses({ data, from }, rows);
+  const described = { data, ...(lacksClasses && { lacksClasses }) };
+  const hasOneClass = lacksClasses === 'all but one';
+  // A fit to the batch alone would rule out its absent classes. A single class must learn against them, though.
+  const fitsBatch = newClasses.length > 0 || axes.refit !== undefined || hasSharedLayers(axes);
+  const keptRows = fitsBatch && !hasOneClass ? rows : [];
+  const finish: WarmStart['finish'] = async (fitted, share = 1) => {
+    const batch = { data, rows, axes, newClasses };
+    await restoreAbsent(session, { from, trained: fitted }, { ...batch, rows: keptRows });
+    const update = { ...batch, model, request: { ...request, ...described }, from, ...added };
+    const matched = await matchClassRates(session, update, { fitted, share });
+    const limited = await limitUpdate(session, update, matched);
+    const { trained, updateShare = 1 } = limited;
+    if (updateShare === 1 && !request.isIncremental && !request.isTrial)
+      await warnOfAbsentCategories(session, axes, data);
+    const ranged = widenRanges(trained.facts, { saved, fitted, mapping });
+    const facts = { ...listCarriedFacts(from, data), ...ranged };
+    return { ...limited, trained: { ...trained, facts } };
   };
-  const whyUnchanged =
-    data.classes.length === classes.length ? explainNothingToLearn(data, rows, axes) : undefined;
-  const absent = data.classes.filter((_, k) => rows[k] === 0);
-  if (!whyUnchanged) warnOfAbsentClasses(session, axes, absent);
-  const { seen: _, ranges: __, ...withoutStats } = extended.facts;
-  const same = data.columns === features ? extended : { ...from, facts: withoutStats };
-  return {
+  const prepared = {
     request: {
-      data,
-      from: maskAbsentClasses(arena, from, { rows, axes }),
+      ...described,
+      from: maskAbsentClasses(arena, from, { rows: keptRows, axes }),
       ...added,
-      ...(data.classes.length > classes.length && { hasNewClasses: true }),
+      ...(newClasses.length > 0 && { hasNewClasses: true as const }),
     },
-    ...(whyUnchanged && { unchanged: leaveUnchanged(session, request, same, whyUnchanged) }),
-    async finish(fitted) {
-      const batch = { data, rows, axes, savedClassCount: classes.length };
-      await restoreAbsent(session, { from, trained: fitted }, batch);
-      const update = { ...batch, model, request: { ...request, data }, from, ...added };
-      const limited = await limitUpdate(session, update, fitted);
-      const { trained, updateShare = 1 } = limited;
-      if (updateShare === 1 && !request.isIncremental && !request.isTrial)
-        await warnOfAbsentCategories(session, axes, data);
-      const facts = { ...carried, ...widenRanges(trained.facts, { saved, fitted, mapping }) };
-      return { ...limited, trained: { ...trained, facts } };
-    },
+    finish,
   };
+  const whyUnchanged = axes.needsPairs && newClasses.length === 0 && explainMissingPairs(rows);
+  if (whyUnchanged) {
+    const text = `warm start: ${whyUnchanged}, so the model is unchanged`;
+    session.warn(`${text}; add these rows to a later batch`);
+    return { ...prepared, outcome: reportWithoutRun(request, unchanged) };
+  }
+  if (hasOneClass && axes.refit?.weighsEarlierRows) {
+    const { trained, updateShare = 0 } = await finish(await skipFit(session, from, { data, rows }));
+    const settings = { options: { updateShare: describeShare(updateShare) } };
+    return { ...prepared, outcome: { ...reportWithoutRun(request, trained), settings } };
+  }
+  const absent = data.classes.filter((_, k) => keptRows[k] === 0);
+  warnOfAbsentClasses(session, axes, absent);
+  return prepared;
 }

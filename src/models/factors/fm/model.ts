@@ -53,6 +53,7 @@ function declareAxes(from: TrainedModel<FmFacts>, options: FmOptions): Axes {
     centres: { column: 0 },
     scales: { column: 0, initial: 1 },
     peaks: { column: 0 },
+    featureRows: { column: 0 },
   };
   const common = {
     sharedParameters: 'updated factors of the other columns',
@@ -93,7 +94,7 @@ function estimateBytes({ data, threads, hosts = 1 }: SizeEstimate, options: FmOp
     tableBytes +
     copiedBytes +
     modelBytes +
-    12 * columns +
+    16 * columns +
     estimateStandardizeBytes(data, { standardize })
   );
 }

@@ -21,6 +21,7 @@ export function checkFmState(stored: StateRules): void {
   stored.floats('embeddings', [features, outputs, stored.count('nComponents', 1) + 1]);
   stored.floats('intercept', [outputs]);
   if (stored.length('peaks') > 0) stored.floats('peaks', [features]);
+  if (stored.length('featureRows') > 0) stored.floats('featureRows', [features]);
   if (stored.length('scales') === 0) return;
   stored.floats('centres', [features]);
   stored.floats('scales', [features]);

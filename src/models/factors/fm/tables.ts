@@ -18,7 +18,7 @@ export type TableSettings = FeatureCounts &
     /** See `fm_penalties`. */
     readonly penalty: Readonly<Record<'root' | 'constant' | 'linear', number>>;
     /** See `fm_initialize`. */
-    readonly earlierShare: number;
+    readonly earlierCounts: number;
     readonly earlierSquare: number;
     readonly initialIntercept: readonly number[];
     /** The initial value of the intercept's accumulators. */

@@ -38,7 +38,14 @@ import {
   withScaling,
 } from './scaling.ts';
 import type { FmFacts } from './stored.ts';
-import { findSavedRows, getEarlierShare, getSeenWeight, limitUpdate } from './warm-start.ts';
+import {
+  countEarlierRows,
+  findSavedRows,
+  getEarlierShare,
+  getSeenWeight,
+  limitUpdate,
+  sumFeatureRows,
+} from './warm-start.ts';
 
 async function planTraining(
   session: Session,
@@ -73,8 +80,8 @@ async function planTraining(
     outlierSquare: chooseOutlierSquare(session, data, features, earlierShare),
     // Every earlier row has taken a step, with a residual of up to about 1.
     interceptSquares: 1 + earlierRows,
-    earlierShare,
-    earlierSquare: Math.fround((earlierRows * squaredNorm) / countEntries(data)),
+    earlierCounts: countEarlierRows(session, request, features),
+    earlierSquare: Math.fround((data.rows * squaredNorm) / countEntries(data)),
     range: Math.min(0.1 / norm, from ? rate : Infinity),
     penalty: {
       root: (0.5 * lambda * norm) / Math.sqrt(meanWeight),
@@ -203,7 +210,7 @@ async function trainResolved(
     return { ...fitted, tables: await expandTables(session, request, settings.layout, fitted.run) };
   };
   const first = await train({});
-  const newFeatures = limitUpdate(session, request, first.tables);
+  const newFeatures = await limitUpdate(session, request, first.tables, settings);
   const {
     bestPasses: _,
     validationLoss = trial?.validationLoss,
@@ -220,7 +227,12 @@ async function trainResolved(
       deviation,
       seenWeight: Math.fround(getSeenWeight(request) + weightOf(request.data)),
     },
-    tensors: [...tables, ...scaling, ...collectPeaks(session, request, counts)],
+    tensors: [
+      ...tables,
+      ...scaling,
+      ...collectPeaks(session, request, counts),
+      sumFeatureRows(session, request, settings),
+    ],
     metrics: validationLoss === undefined ? {} : { validationLoss },
   };
 }

@@ -56,6 +56,16 @@ function weighRows({ host: { arena } }: Session, { data, classWeights }: Partial
   return { ...data, weights: { at: allocateRowValues(arena, costs), total: sum, sum } };
 }
 
+/** The mean class weight of the earlier rows, relative to that of the batch, on which the curvature is measured. */
+function compareClassWeights({ from, rows, classWeights }: PartialUpdate): number {
+  const shares = from.facts.seen?.classes?.map(({ share }) => share);
+  if (shares === undefined || rows.length === 0) return 1;
+  const average = (parts: readonly number[]) =>
+    sumBy([...parts.keys()], (k) => parts[k]! * classWeights[k]!) /
+    sumBy([...parts.keys()], (k) => parts[k]!);
+  return average(shares) / average(rows) || 1;
+}
+
 /** Returns a reader by column and output; the column after the last has the intercepts. Models of numbers store theirs as a fact. */
 function readCoefficients({ host: { arena } }: Session, model: TrainedModel) {
   const [{ intercept }, outputs] = [model.facts, countOutputs(model)];
@@ -67,15 +77,15 @@ function readCoefficients({ host: { arena } }: Session, model: TrainedModel) {
 
 /** Rows of `padOutputs` weights, then the intercepts. A new class starts at its distance from the others in the fit to the batch. */
 function createInitialWeights(session: Session, update: PartialUpdate): Float64Array {
-  const { from, fitted, data, request, savedClassCount } = update;
+  const { from, fitted, data, request, newClasses } = update;
   const [outputs, width] = [countOutputs(from), padOutputs(countOutputs(from))];
   const all = allocateArray(session.host, f64((data.columns + 1) * width)).fill(0);
   const [saved, batch] = [readCoefficients(session, from), readCoefficients(session, fitted)];
-  const known = upTo(Math.min(outputs, savedClassCount || 1));
+  const known = upTo(outputs).filter((k) => !newClasses.includes(k));
   const areRelative = isJoint(findSavedLoss(from, request.options));
   for (let j = 0; j <= data.columns; j++) {
     for (const k of known) all[j * width + k] = saved(j, k);
-    for (let k = known.length; k < outputs; k++) {
+    for (const k of newClasses) {
       const shift = areRelative ? sumBy(known, (other) => saved(j, other) - batch(j, other)) : 0;
       all[j * width + k] = batch(j, k) + shift / known.length;
     }
@@ -89,16 +99,16 @@ function storeColumns(
   update: PartialUpdate,
   { open, initial }: { readonly open: readonly OpenColumn[]; readonly initial: Float64Array },
 ): ListedColumns {
-  const { from, fitted, request, share, savedClassCount } = update;
+  const { from, fitted, request, share, newClasses } = update;
   const { options, data } = request;
   const [outputs, width] = [countOutputs(from), padOutputs(countOutputs(from))];
-  const earlier = (weightOf(data) * (1 - share)) / share;
+  const earlier = (compareClassWeights(update) * weightOf(data) * (1 - share)) / share;
   const keepsZeros = readL1Ratio(update) > 0 || options['non-negative'] === true;
   const [batchWeights, penalty] = [copyFloats(host.arena, fitted, 'weights'), readPenalty(update)];
   const ones = { centre: 0, square: 1, batchSquare: 1, penaltyScale: 0 };
   const all = [...open, { index: data.columns, isNew: false, ...ones }];
   const sumSquares = ({ index, isNew, square, batchSquare }: OpenColumn, k: number) => {
-    const isNewClass = outputs > 1 && k >= savedClassCount;
+    const isNewClass = newClasses.includes(k);
     const isSelected = isNew && batchWeights[index * outputs + k] !== 0;
     const isFixed =
       index === data.columns
@@ -165,9 +175,8 @@ async function solveUpdate(session: Session, update: PartialUpdate) {
 const lastingFacts = ['C', 'lambda', 'l1Ratio', 'loss', 'columnScales', 'isUncoupled', 'interval'];
 
 function combineFacts(update: PartialUpdate): TrainedModel['facts'] {
-  const { from, fitted, request, savedClassCount } = update;
-  const { columns, classes } = request.data;
-  const hasGrown = request.from!.facts.features !== columns || classes.length > savedClassCount;
+  const { from, fitted, request, newClasses } = update;
+  const hasGrown = request.from!.facts.features !== request.data.columns || newClasses.length > 0;
   const lasting = hasGrown ? lastingFacts : [...lastingFacts, 'estimates'];
   const select = ({ facts }: TrainedModel, isLasting: boolean) =>
     Object.entries(facts).filter(([name]) => lasting.includes(name) === isLasting);
@@ -175,7 +184,7 @@ function combineFacts(update: PartialUpdate): TrainedModel['facts'] {
 }
 
 export async function blendLinear(session: Session, update: PartialUpdate): Promise<TrainedModel> {
-  const [{ arena }, { from, fitted, request, savedClassCount }] = [session.host, update];
+  const [{ arena }, { from, fitted, newClasses }] = [session.host, update];
   const mark = arena.mark();
   const { weights, intercepts } = await solveUpdate(session, update);
   arena.release(mark);
@@ -185,7 +194,7 @@ export async function blendLinear(session: Session, update: PartialUpdate): Prom
     ...('nonzeros' in fitted.facts && { nonzeros: weights.filter(Boolean).length }),
   };
   // A map to probabilities has no room for a new class.
-  const mapped = request.data.classes.length > savedClassCount ? fitted : from;
+  const mapped = newClasses.length > 0 ? fitted : from;
   const calibration = copyFloats(
     arena,
     findTensor(mapped, 'calibration') ? mapped : fitted,

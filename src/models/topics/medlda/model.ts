@@ -16,6 +16,7 @@
 // The variables λ_dt turn the hinge loss into a mixture of Gaussians (Polson and Scott 2011), so that every draw is
 // from a known distribution: program.ts, assembly/medlda.
 import { callKernel } from '../../core/solver/buffers.ts';
+import { addClassNames } from '../../../data/cells/class-order.ts';
 import type { WithBuffers } from '../../core/solver/typed-program.ts';
 import { createDocumentTensors } from '../lda/count-tensors.ts';
 import { reportTrainedTopics } from '../lda/gather.ts';
@@ -77,7 +78,8 @@ function expandLabelSets({ host }: Session, request: MedldaRequest) {
   const { data } = request;
   if (data.sets === undefined) return { request, sets: 0 };
   const savedClasses = request.from?.facts.classes ?? [];
-  const classes = [...new Set([...savedClasses, ...listLabels(data)])];
+  const added = new Set(listLabels(data)).difference(new Set(savedClasses));
+  const classes = addClassNames(savedClasses, [...added]);
   const sets = writeLabelSets(host.arena, data, classes);
   return { request: { ...request, data: { ...data, classes } }, sets };
 }

@@ -2,10 +2,11 @@
 // weights of 0, and absent ones keep theirs. A batch of new documents changes the weights by its share of all tokens.
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
-import { growTensor } from '../../core/warm-start/extend-model.ts';
+import { listNewClasses } from '../../core/warm-start/extend-model.ts';
 import { keepAbsentClasses } from '../../core/warm-start/keep-absent.ts';
 import { countClassRows } from '../../core/prepare/label-values.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
+import { moveClassesOnHost } from '../../store/host-classes.ts';
 import { addSavedCounts, loadWarmStartTopics } from '../shared/warm-start.ts';
 import { listLabels } from './sets.ts';
 import type { MedldaFacts } from './options.ts';
@@ -25,19 +26,18 @@ export async function prepareWarmStart(
   const { data, given } = batch;
   const saved = from.facts;
   const topics = await loadWarmStartTopics(session, from, batch);
-  const growth = { axis: 0, length: data.classes.length };
-  const weights = growTensor(arena, findTensor(from, 'class_weights')!, growth);
+  const weights = findTensor(moveClassesOnHost(arena, from, data.classes), 'class_weights')!;
   const labels = new Set(data.sets && listLabels(given));
   const rows = data.sets
     ? data.classes.map((label) => Number(labels.has(label)))
     : await countClassRows(data, { arena, world: session.world });
   // With several labels, each class has its own threshold at 0, so the scores must not be shifted.
-  const savedClassCount = data.sets ? 0 : saved.classes.length;
+  const newClasses = data.sets ? [...data.classes.keys()] : listNewClasses(from, data.classes);
   return {
     first: { ...topics, weights: weights.at },
     merge(trained: TrainedModel<MedldaFacts>): TrainedModel<MedldaFacts> {
       const update = { from: { ...from, tensors: [weights] }, tensors: trained.tensors };
-      keepAbsentClasses(arena, update, { rows, savedClassCount, axes });
+      keepAbsentClasses(arena, update, { rows, newClasses, axes });
       if (!topics.isPrior) return trained;
       const { samples, tokens } = trained.facts;
       // The weights were fitted to the batch alone. A new class needs all of them, to be told from the others.

@@ -16,7 +16,7 @@ import type { ColumnFacts } from '../../core/model.ts';
 import { resolveThenTrain } from '../../core/settings/resolver.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
-import { remapTrees } from '../remap.ts';
+import { declareBoostingAxes } from './warm-start.ts';
 import { validateStoredTrees, type TreesMetadata } from '../stored.ts';
 import { treeWeights } from '../table.ts';
 import { resolveLossName } from './loss.ts';
@@ -116,7 +116,7 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
   needs: estimateBoostingBytes,
   state: validateStoredTrees,
   // The trees of the classes alternate, so their number is fixed.
-  axes: () => ({ remap: remapTrees, fixedClasses: true, sharedParameters: 'added trees' }),
+  axes: declareBoostingAxes,
   sampleWeights: treeWeights,
   savesFeatureStats: true,
   train: withQuantiles(resolveThenTrain(resolveBoosting, trainWithInterval)),

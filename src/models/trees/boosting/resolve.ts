@@ -3,6 +3,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
 import { countEffectiveRows } from '../../core/prepare/sample-weights.ts';
 import type { Resolver } from '../../core/settings/resolver.ts';
+import { hasOneClass, computeBatchShare } from '../../core/warm-start/evidence.ts';
 import { computeMoments, resampleLabels } from './labels.ts';
 import { countDefaultLeafRows, limitsHessians } from './leaf-rows.ts';
 import { getRowCurvature, skewedPower, type Loss } from './loss.ts';
@@ -55,7 +56,10 @@ function resolveRounds(request: BoostRequest, options: Options, resolver: BoostR
     nEstimators: tunes && isTunedThoroughly(options, data) ? rounds.found : rounds.usual,
   });
   const canStop = Math.min(nEstimators, maxIter) > earlyStoppingRounds;
-  const hasTrial = tunes && canStop && resolver.fixed.rounds === undefined;
+  // Validation rows of a single class would favour every round.
+  if (hasOneClass(request))
+    resolver.applyRule('one-class', { updateShare: computeBatchShare(request) });
+  const hasTrial = tunes && canStop && resolver.fixed.rounds === undefined && !hasOneClass(request);
   return { hasTrial, nEstimators, earlyStoppingRounds };
 }
 

@@ -117,7 +117,7 @@ export async function tuneTrees(session: Session, request: BoostRequest, tuning:
   });
   const { candidate, score } = best!;
   const rounds = countRounds(score);
-  const isLimited = request.from !== undefined && options.nEstimators === undefined && rounds > 0;
+  const isLimited = request.from !== undefined && options.nEstimators === undefined;
   const evidence = { folds: score.validations, option: 'n-estimators' } as const;
   const share = isLimited && { updateShare: chooseUpdateShare(session, request, evidence) };
   const winner: Partial<BoostSettings> = { ...candidate, rounds, ...share };
