@@ -4,18 +4,17 @@ import { attempt } from '../../../base/attempt.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { isPlain } from '../../../data/cells/records.ts';
 import { isList } from '../../../data/cells/values.ts';
-import { countStoredNumbers } from '../inputs/matrix.ts';
+import { countStoredNumbers, type Numbers } from '../inputs/matrix.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import { isDataTable } from '../tables/data-table.ts';
 
 /** A list is judged by its first row or text. */
 function countCells(data: object): number | undefined {
   if (isDataTable(data)) return data.shape[0] * data.shape[1];
-  if (isMatrix(data)) return countStoredNumbers(data);
-  if (Array.isArray(data)) {
-    const first = (data[0] ?? '') as object | string;
-    return data.length * (typeof first === 'string' ? first : Object.keys(first)).length;
-  }
+  if (Array.isArray(data) && typeof data[0] === 'string') return data.length * data[0].length;
+  // It throws for what only other models read, such as columns of ratings.
+  if (attempt(() => isMatrix(data))) return countStoredNumbers(data as Numbers);
+  if (Array.isArray(data)) return data.length * Object.keys(data[0] as object).length;
   const fields = isPlain(data) ? Object.values(Object.getOwnPropertyDescriptors(data)) : [];
   const columns = fields.map(({ value }) => value as unknown).filter(isList);
   return columns.length > 0 ? sumBy(columns, ({ length }) => length) : undefined;

@@ -31,6 +31,7 @@ import { toPath } from '../options/paths.ts';
 import { withExitStack, type ExitStack } from '../../../base/exit-stack.ts';
 import { runCall, runMethod } from '../calls/life-cycle.ts';
 import { measureFileBytes } from '../hosts/data-size.ts';
+import { copyOptions } from '../options/resolve-options.ts';
 
 type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
 
@@ -112,7 +113,12 @@ async function launchTraining(request: TrainCallOptions, run: Run): Promise<Trai
  * @throws SystemError; match its `code`.
  */
 export function train(options: TrainCallOptions): Promise<TrainResult> {
-  return runCall(options, (captured) => trainFiles(resolveTrainOptions(captured), options));
+  return runCall(options, (captured) => {
+    const request = resolveTrainOptions(captured);
+    // `runCall` leaves data to its readers, but this is a list of paths.
+    const data = Array.isArray(request.data) ? request.data.slice() : request.data;
+    return trainFiles(copyOptions(request, { ...request, data }), options);
+  });
 }
 
 /** `options`: the caller's own object, whose method `onEvent` may be. */
