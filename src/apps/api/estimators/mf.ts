@@ -28,6 +28,7 @@ import { findSimilarItems, recommend } from '../../../models/factors/mf/recommen
 import { fitInMemory } from './fit-in-memory.ts';
 import { createEstimatorClass, type BuiltInEstimator } from './estimator-class.ts';
 import {
+  addDataSize,
   copyNumbers,
   runOnSharedHost,
   resolveModelOptions,
@@ -71,7 +72,12 @@ import {
 } from '../fitted/recommend-all.ts';
 import { copyArray } from '../inputs/caller-arrays.ts';
 import type { MetadataOptions } from '../inputs/row-values.ts';
-import { declareNoOptions, dropLabels, resolveOptions } from '../options/resolve-options.ts';
+import {
+  requireOptionsObject,
+  declareNoOptions,
+  dropLabels,
+  resolveOptions,
+} from '../options/resolve-options.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import { countIterations } from '../fitted/attributes.ts';
 import { allModels } from '../../../models/anywhere/all-models.ts';
@@ -79,8 +85,12 @@ import { openModel, type RowModel } from '../../../models/anywhere/row-model.ts'
 import { findEarlierReading } from '#node/jobs/resolve/earlier-reading';
 import { inheritOptions } from '../options/inherit.ts';
 import { applyReplay } from '../options/replay.ts';
-import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
+import { addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { createSlicer, runCooperatively } from '../../../base/run-cooperatively.ts';
+import { declareCalls } from '../calls/declare-calls.ts';
+import { runSteps } from '../calls/run-steps.ts';
+import { captureOptions } from '../calls/capture-options.ts';
+import { captureLabels } from '../inputs/capture-input.ts';
 
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user' | 'rating'> & {
@@ -253,11 +263,19 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
     if (typeof options !== 'object' || options === null || Symbol.iterator in options) {
       throw configError('recommendAll takes an object of options, such as { users }', options);
     }
-    resolveOptions('recommendAll', options, { ...listKeys, users: true });
-    const { top = 10, minRatings = 1 } = options;
+    requireOptionsObject('recommendAll', options, listKeys);
+    const { onWarning, ...own } = captureOptions(options);
+    resolveOptions('recommendAll', own, { ...listKeys, users: true });
+    const { top = 10, minRatings = 1, signal } = own;
     checkCounts({ top, minRatings });
     const model = { fitted: this.#fitted, sides: this.#sides, options: this.#options };
-    return streamRecommendations<User, Item>(model, { ...options, top, minRatings });
+    const lists = streamRecommendations<User, Item>(model, {
+      ...own,
+      top,
+      minRatings,
+      ...(own.exclude && { exclude: captureLabels(own.exclude, this.#options) }),
+    });
+    return runSteps({ signal, onWarning }, lists);
   }
 
   /** The most similar items, nearest first; the score is the cosine between their factors. */
@@ -302,7 +320,12 @@ declareNoOptions(MatrixFactorizationModel, ['predictOne']);
 // oxlint-disable-next-line no-unused-vars -- merged declarations must have the same type parameters
 export interface MatrixFactorizationModel<Item extends Id | bigint = Id> extends BaseModel {}
 addBaseMembers(MatrixFactorizationModel);
-declareAbortable(MatrixFactorizationModel, ['predict']);
+declareCalls(MatrixFactorizationModel, {
+  predict: {},
+  score: true,
+  recommend: true,
+  similarItems: true,
+});
 
 /** Selects ratings of items that the model knows, and subtracts its offset. */
 function selectKnownRatings(
@@ -373,7 +396,7 @@ async function fitMf(
   const options = resolveModelOptions(mf, params);
   checkLengths(arrays);
   const events = arrays.ratings === undefined;
-  return runOnSharedHost('fit', params, async (session) => {
+  return runOnSharedHost('fit', addDataSize(params, arrays), async (session) => {
     const { host } = session;
     if (arrays.warning !== undefined) session.warn(arrays.warning);
     const mode =

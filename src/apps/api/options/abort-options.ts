@@ -2,7 +2,6 @@
 import { inheritThreadShare } from '../hosts/thread-budget.ts';
 import { isList } from '../../../data/cells/values.ts';
 import {
-  dropLabels,
   isOptionsObject,
   copyOptions,
   dropMapArguments,
@@ -13,7 +12,6 @@ import { throwIfAborted } from '../../../base/abort.ts';
 import { requireType, optionTypes } from '../../../base/option-types.ts';
 import { isStream } from '../tables/sources.ts';
 import type { WarningHandler } from '../calls/warning-types.ts';
-import { metadataKeys } from '../inputs/roles.ts';
 
 /** The options that every asynchronous call takes. */
 export type AbortOptions = {
@@ -57,27 +55,6 @@ export function readAbortOptions(
   requireSignal(options['signal']);
   const keys = ['signal', ...Object.keys(more)].filter((key) => options[key] ?? false);
   return Object.fromEntries(keys.map((key) => [key, options[key]]));
-}
-
-/** Applies `readAbortOptions` to methods of a class, whose last parameter is `options: AbortOptions = {}`. By default, only `score` takes `more`: the metadata of its rows. */
-export function declareAbortable<Instance extends object>(
-  { prototype }: { readonly prototype: Instance },
-  names: readonly (keyof Instance & string)[],
-  more?: KeyTree,
-): void {
-  for (const name of names) {
-    const keys = more ?? (name === 'score' ? metadataKeys : {});
-    const method = prototype[name] as (...args: unknown[]) => Promise<unknown>;
-    Object.assign(prototype, {
-      async [name](...args: unknown[]) {
-        const data = Array.from({ length: method.length }, (_, i) => args[i]);
-        const extra = dropMapArguments(args.slice(method.length));
-        const takesLabels = name === 'score' && method.length === 1;
-        const rest = takesLabels ? [dropLabels(extra[0]), ...extra.slice(1)] : extra;
-        return method.call(this, ...data, readAbortOptions(name, rest, keys));
-      },
-    });
-  }
 }
 
 /**
