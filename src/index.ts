@@ -76,7 +76,11 @@ export * from './apps/api/ensembles/voting.ts';
 export * from './apps/api/datasets.ts';
 export type { AnyLabel, Label } from './apps/api/inputs/labels.ts';
 export type { AbortOptions } from './apps/api/options/abort-options.ts';
-export type { PredictOneOptions, PredictOptions } from './apps/api/options/predict-options.ts';
+export type {
+  PredictOneOptions,
+  PredictOptions,
+  WithNulls,
+} from './apps/api/options/predict-options.ts';
 export type { RowChecks } from './apps/api/fitted/strict.ts';
 export { jsonSchemaOf, type JsonSchema } from './apps/api/fitted/row-schema.ts';
 export { outOfRangeFeatures } from './apps/api/fitted/out-of-range.ts';

@@ -62,6 +62,12 @@ function countWorkBytes(records: i32): usize {
   return WORK * <usize>(records + 1) + 1;
 }
 
+/** Offset in `work` of an i32 for each row: its position among the kept rows, or −1. */
+@binding
+function locateKeptIndex(rows: i32, records: i32): usize {
+  return <usize>(rows + 1) * MEANING + <usize>records * <usize>((rows + 1) & ~1) * WORK;
+}
+
 /** Counts the words of the text in a row of a column. Returns the number of entries, or −1 if they do not fit. */
 @inline
 function bagRowWords(column: usize, row: i32, table: usize, thread: i32, state: usize, entriesMax: i32, index: usize, counts: usize): i32 {
@@ -266,14 +272,14 @@ function numberRows(rows: i32, labelled: bool, label: usize, target: usize, effe
 }
 
 /** Checks that a record's values fit an f32, and adds those of kept rows to its tally. */
-function tallyValues(rows: i32, column: usize, field: i32, keptIndex: usize, state: usize, tally: usize): void {
+function tallyValues(rows: i32, column: usize, field: i32, allowsLarge: i32, keptIndex: usize, state: usize, tally: usize): void {
   const values: usize = tallyAt(tally).values;
   let sum: f64 = 0, count = 0, least: f64 = Infinity, largest: f64 = -Infinity;
   for (let row = 0; row < rows; row++) {
     const value = load<f64>(values + (<usize>row << 3));
     if (!(abs(value) < 3e38)) {
       if (value != value) continue;
-      if (!isFiniteF32(<f32>value)) return failInRow(state, LARGE_NUMBER, column, row, field);
+      if (!allowsLarge && !isFiniteF32(<f32>value)) return failInRow(state, LARGE_NUMBER, column, row, field);
     }
     if (load<i32>(keptIndex + (<usize>row << 2)) < 0) continue;
     sum += value;
@@ -448,6 +454,7 @@ function findNextRecord(plan: usize, record: i32): i32 {
  *   lines      the line of each row, or 0: see `findLine`
  *   labelled   1: rows without a label are skipped; 0: they get the label −1 or NaN
  *   gaps       what happens to rows with other missing cells
+ *   allowsLarge  1: a value beyond f32 is no error, and shows in its tally's range
  *   records    number of records in the plan
  *   work       (20 · records + 21) · (rows + 1) bytes
  *   ids        rows × 2 u32: start and end of each row's id; followed by the same for its group
@@ -458,9 +465,10 @@ export function table_encode(
   rows: i32, fields: i32, columns: usize, lines: usize, state: usize, records: i32, plan: usize, table: usize, thread: i32,
   stride: i32, labelled: i32, gaps: i32, entriesMax: i32, labelsMax: i32, labelBytesMax: i32, labels: usize, work: usize,
   tallies: usize, target: usize, rowStart: usize, index: usize, x: usize, ids: usize, exact: usize, exactFrom: i32, exactCount: i32,
+  allowsLarge: i32,
 ): i32 {
   const meanings = work, arrays = meanings + <usize>(rows + 1) * MEANING, recordBytes = <usize>((rows + 1) & ~1) * WORK;
-  const keptIndex = arrays + <usize>records * recordBytes, effects = keptIndex + (<usize>rows << 2);
+  const keptIndex = work + locateKeptIndex(rows, records), effects = keptIndex + (<usize>rows << 2);
   let label: usize = 0, bytesOnly = true;
   fail(state, 0, 0, rows, 0);
   stateAt(state).notes = 0;
@@ -498,7 +506,7 @@ export function table_encode(
       }
       if (values == 0) continue;
       const isTallied = to >= 0 || values == label;
-      if (isTallied && (kept < rows || !tallyAllValues(rows, tally))) tallyValues(rows, column, field, keptIndex, state, tally);
+      if (isTallied && (kept < rows || !tallyAllValues(rows, tally))) tallyValues(rows, column, field, allowsLarge, keptIndex, state, tally);
       if (load<i32>(step) == AS_NUMBER_LABEL) continue;
       if (<u32>(to - exactFrom) < <u32>exactCount) copyKept(rows, keptIndex, values, exact + (<usize>((to - exactFrom) * kept) << 3));
       bytesOnly = bytesOnly && areBytes(rows, values);

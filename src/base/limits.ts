@@ -38,6 +38,8 @@ export const limits = {
   outputBatchBytes: 16 * MiB,
   /** Likewise for a task that formats text. Each formatter has four under way. */
   formatTaskBytes: 1 * MiB,
+  /** A prediction lists the errors of this many invalid rows. It counts the others. */
+  rowErrorsListed: 20,
   /** A prediction runs on the caller's thread up to this many rows, and this number of reads of model parameters. */
   inlineRowsMax: 128,
   inlineWorkMax: 2 ** 22,

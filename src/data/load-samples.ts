@@ -18,8 +18,15 @@ import {
   uniqueBySourceColumn,
   type Schema,
 } from '../engine/dataset/schema.ts';
-import type { Format, Probe } from './probe/shapes.ts';
+import { listAbsentColumns, type Format, type Probe, type Probes } from './probe/shapes.ts';
 import {
+  listOptionalColumns,
+  listRequiredColumns,
+  markOptionalColumns,
+} from './table/optional-columns.ts';
+import {
+  isForPrediction,
+  isForTraining,
   listRowColumnNames,
   listScalarColumns,
   type SamplesOptions,
@@ -44,6 +51,7 @@ export { listFirstRows, type LazyColumn } from './columns/taken.ts';
 export type { SimpleColumn } from './columns/transform.ts';
 export { createBatchStore, type ColumnTable } from './columns/store.ts';
 export { findColumns } from './table/find-columns.ts';
+export { listOptionalColumns, listRequiredColumns };
 export { listTableFiles } from './convert/table-files.ts';
 
 const FORMATS: readonly Format[] = ['libsvm', 'csv', 'mtx', 'idx', 'images'];
@@ -68,6 +76,8 @@ function selectKeys(options: SamplesOptions): KeySelection {
     used: [known, table.columns, ...roles].flatMap(list),
     dropped: list(table.drop),
     isExclusive: (known.length > 0 && extend !== true) || list(table.columns).length > 0,
+    features: known.length > 0 ? [...new Set(like!.schema!.features.map(sourceColumnName))] : [],
+    required: isForPrediction(options) ? listRequiredColumns(like?.schema) : [],
   };
 }
 
@@ -219,6 +229,8 @@ export async function loadSamplesInSession(
     read.rowCounts,
     sumBy(read.blocks, ({ rows }) => rows),
   );
+  if (read.invalidRows && !options.keepsInvalidRows)
+    throw new SystemError('ERR_DATA', read.invalidRows.errors[0]!.message);
   await checkRequiredCells(session, read, { paths, schema: like?.schema });
   if (like === undefined && read.schema !== undefined && !session.legacyTypes)
     read = { ...read, schema: { ...read.schema, logicalTypes: true } };
@@ -254,6 +266,19 @@ function clearSavedWeights({ arena }: Session, samples: LoadedSamples, options: 
   return clearWeightColumn(arena, { ...samples, ...moved }, moved);
 }
 
+/** Notes in the schema of a training set which columns its rows have lacked. */
+function addOptionalColumns(
+  { tables }: Session,
+  samples: LoadedSamples,
+  { probes, ...options }: SamplesOptions & { readonly probes: Probes },
+): LoadedSamples {
+  if (samples.schema?.named !== true || !isForTraining(options)) return samples;
+  const table = tables.get(probes[0].path);
+  const absent = [listAbsentColumns(probes), table?.absentColumns, table?.origin?.absentColumns];
+  const names = absent.flatMap((some) => some ?? []);
+  return { ...samples, schema: markOptionalColumns(samples.schema, names, options.like?.schema) };
+}
+
 /** The rows that a typed table declares. Those of a text are known only when it has been parsed. */
 const countDeclaredRows = ({ typed }: Probe): number =>
   sumBy(typed?.chunks ?? [], ({ first, last }) => last - first);
@@ -280,6 +305,7 @@ async function readSamples(
     arrays: await chooseIdxArrays(session, paths, options),
     everyLine: like !== undefined && !dropsFooter,
     names: schema?.named === true ? listExpectedNames(schema) : undefined,
+    optionalNames: listOptionalColumns(schema),
     scalars: schema === undefined ? listScalarColumns(options) : undefined,
     legacyTypes: session.legacyTypes || hasLegacyTypes(like?.schema),
     isUnnamed: schema?.named === false,
@@ -300,8 +326,9 @@ async function readSamples(
     (await (
       await import('./load/weighted-files.ts')
     ).loadWithRowColumns(session, { load, probes, options: complete }));
-  const samples =
+  const loaded =
     weighted ?? (await clearSavedWeights(session, await load(session, probes, complete), options));
+  const samples = addOptionalColumns(session, loaded, { ...options, probes });
   if (subtractsOffsets(first) || like !== undefined) return samples;
   const lost = findLostDigits(session.arena, samples, first.path);
   return { ...samples, warnings: [...samples.warnings, ...lost] };

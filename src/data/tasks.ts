@@ -169,6 +169,8 @@ export type ProbeTask = FileFormatOptions & {
   /** False turns the tidy stage off: see tidy/stage.ts. */
   readonly tidy?: boolean | undefined;
   readonly purpose: 'samples' | 'ratings' | 'corpus';
+  /** A model's columns that count as empty if the table lacks them. */
+  readonly optionalNames?: readonly string[] | undefined;
   /** Which NumPy arrays become idx files instead of tables. */
   readonly arrays?: IdxArrays | undefined;
   /** Names of columns that a header line would probably have. */
@@ -302,7 +304,14 @@ export type ConversionResult = {
   /** What the converted text does not tell. */
   readonly original?: Pick<
     Probe,
-    'values' | 'savedText' | 'arrayTypes' | 'emptyColumns' | 'cellTypes' | 'recordLines'
+    | 'values'
+    | 'savedText'
+    | 'arrayTypes'
+    | 'emptyColumns'
+    | 'cellTypes'
+    | 'recordLines'
+    | 'absentColumns'
+    | 'incompleteRecords'
   >;
   /** Original format of the file, for messages: `bzip2`, `windows-1252`. */
   readonly was: string;
@@ -407,6 +416,15 @@ export type UnreadCells = UnreadText & {
   readonly texts: readonly UnreadText[];
 };
 
+/** `row` counts in the block, and `line` in the task. `check` is an index of the checked features. */
+export type InvalidCell = Readonly<Record<'row' | 'line' | 'check', number>> & {
+  /** An unreadable text, a number that is too large, or NaN for a missing one. */
+  readonly found: string | number;
+};
+
+/** The invalid rows of a block, in order, with a cell for each of the first. */
+export type InvalidCells = { readonly rows: Int32Array; readonly cells: readonly InvalidCell[] };
+
 /** Outcome of reading the cells of a chunk. */
 export type Tallies = {
   /** For each record of the plan: the sum of its numbers, how many there are, and the least and the largest. */
@@ -435,6 +453,8 @@ export type ParsedBlock = SampleBlock & {
   /** For a table: statistics of its columns, or the outcome of reading their cells. */
   readonly profile?: ChunkProfile;
   readonly tallies?: Tallies;
+  /** For rows to predict. */
+  readonly invalid?: InvalidCells;
 };
 
 export type ParseResult = {

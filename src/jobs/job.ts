@@ -43,6 +43,7 @@ import type { ScalingPrediction } from './scaling/prediction.ts';
 import type { SearchSummary } from '../models/search/tune.ts';
 import type { SearchSpec } from './search/spec.ts';
 import type { HoldoutSpec, HoldoutEvaluation } from './evaluate/holdout-types.ts';
+import type { InvalidRowReport } from '../base/invalid-rows.ts';
 import type { RowCounts } from '../base/row-counts.ts';
 import { formatMessage, type Message, type Wording } from '../base/message.ts';
 import type { SettingMap, Settings } from '../models/core/settings/settings.ts';
@@ -599,6 +600,8 @@ type CommandResult =
       readonly command: 'predict';
       readonly rows: number;
       readonly out: string | null;
+      /** Those of the `rows` that have no prediction. */
+      readonly invalidRows?: InvalidRowReport;
       /** The preview, if the job asked for one. */
       readonly preview?: Preview;
     }

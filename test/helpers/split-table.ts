@@ -48,7 +48,7 @@ export function encodeTable(
   const form = [0, 4, labelled, 0, 0, 4096, 256, zeros(lab, 128 * 1024)] as const;
   const work = [zeros(lab, (20 * fields + 21) * (rows + 1)), zeros(lab, fields * 64)] as const;
   const [target, x] = [zeros(lab, rows * 4), zeros(lab, rows * 16)];
-  const output = [target, 0, 0, x, zeros(lab, rows * 16), 0, 0, 0] as const;
+  const output = [target, 0, 0, x, zeros(lab, rows * 16), 0, 0, 0, 0] as const;
   const batch = [rows, fields, columns, lines, state] as const;
   assert.is(lab.kernels.table_encode(...batch, ...plan, ...form, ...work, ...output), 0);
   return { target, x };

@@ -21,6 +21,7 @@ import { wrapHanging, widthMax } from './results/text-layout.ts';
 import { formatResult, formatResultJson } from './result.ts';
 import { StatusLines } from './status-lines.ts';
 import { formatJsonLine } from './json-line.ts';
+import { describeInvalidRows } from './results/invalid-rows.ts';
 import { formatRowCounts } from '../../base/row-counts.ts';
 
 export type Screen = {
@@ -245,7 +246,10 @@ export class Renderer {
       this.#screen.out(printableLines(formatResult(done, job, style)));
     }
     if (done.command === 'predict' && done.out !== null) {
-      this.note(`${done.rows} predictions written to ${done.out}`);
+      this.note(`${done.rows - (done.invalidRows?.count ?? 0)} predictions written to ${done.out}`);
+    }
+    if (done.command === 'predict' && done.invalidRows) {
+      this.remark({ code: 'ERR_DATA', message: describeInvalidRows(done.invalidRows, done.rows) });
     }
     if (done.command === 'recommend' && done.out !== null) {
       this.note(`recommendations written to ${done.out}`);

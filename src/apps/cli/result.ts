@@ -1,4 +1,5 @@
 // Prints the result of a job: as text on standard output, or as a JSON line.
+import { toInvalidRowFields } from './results/invalid-rows.ts';
 import { earlyEndCodes } from '../../base/signals.ts';
 import {
   formatBytes,
@@ -163,8 +164,9 @@ export function createResultEvents(done: JobDone): readonly object[] {
     case 'recommend':
       return [];
     case 'predict': {
-      const { command: _, ...all } = done;
-      return isStandardOutput(done.out) ? [] : [{ event: 'done', ...all }];
+      const { command: _, invalidRows, ...all } = done;
+      const invalid = invalidRows && toInvalidRowFields(invalidRows);
+      return isStandardOutput(done.out) ? [] : [{ event: 'done', ...all, ...invalid }];
     }
     case 'inspect':
       return done.files.map((file) => ({ event: 'file', ...file }));

@@ -32,6 +32,8 @@ export type Field = CellFormat & {
   readonly before: string;
   readonly source: number;
   readonly escape: Escape;
+  /** Replaces `before` and the cell in a blank row. Default: the cell is written there too. */
+  readonly ifBlank?: string;
 };
 
 export type FormatTask = {
@@ -41,6 +43,8 @@ export type FormatTask = {
   /** The text after the last cell, and the text of a line that would be empty. */
   readonly after: string;
   readonly ifEmpty: string;
+  /** The source that is 1 for the blank rows, if there are any. */
+  readonly blanks?: number;
 };
 
 const encoder = new TextEncoder();
@@ -67,7 +71,7 @@ class Output {
 
 function openField(
   { rows, sources }: FormatTask,
-  { before, source, index, digits, isPadded = false, labels, escape }: Field,
+  { before, source, index, digits, isPadded = false, labels, escape, ifBlank }: Field,
 ) {
   const cells = sources[source]!;
   const escapedLabels = new Map<string | number, string>();
@@ -78,7 +82,7 @@ function openField(
     return escapedLabels.get(cell)!;
   };
   const writeNumber = digits === undefined ? undefined : createNumberWriter({ digits, isPadded });
-  return { before, cells, index, width: cells.length / rows, toText, writeNumber };
+  return { before, ifBlank, cells, index, width: cells.length / rows, toText, writeNumber };
 }
 
 function writeCells(
@@ -95,14 +99,27 @@ function writeCells(
   }
 }
 
+function writeBlankRow(
+  output: Output,
+  fields: readonly ReturnType<typeof openField>[],
+  row: number,
+): void {
+  for (const field of fields) {
+    if (field.ifBlank === undefined) writeCells(output, [field], row);
+    else output.write(field.ifBlank);
+  }
+}
+
 /** Each line ends with LF. */
 export function formatRows(task: FormatTask): Uint8Array {
   const output = new Output();
   const fields = task.fields.map((field) => openField(task, field));
   output.reserve(12 * task.rows * fields.length);
+  const blanks = task.sources[task.blanks ?? -1];
   for (let row = 0; row < task.rows; row++) {
     const start = output.end;
-    writeCells(output, fields, row);
+    if (blanks?.[row] === 1) writeBlankRow(output, fields, row);
+    else writeCells(output, fields, row);
     output.write(task.after);
     if (output.end === start) output.write(task.ifEmpty);
     output.write('\n');

@@ -1,5 +1,6 @@
 // The fields of a row that a program passes: a plain object, or an instance of an ORM's model (Sequelize, Mongoose,
 // Bookshelf, TypeORM). `lookUpColumn` reads only the field that it is asked for, so other fields may hold anything.
+import { foldName } from '../../base/column-names.ts';
 import type { Fields } from './extended-json.ts';
 import { expandSparkVector, isSparkVector, splitVectorText } from './lists.ts';
 import { callMethod, isCell, isRecord, toCell, TypedValue } from './values.ts';
@@ -68,6 +69,13 @@ export function lookUpColumn(row: object, name: string, context: LookupContext =
     if (value !== undefined) return value;
   }
   return undefined;
+}
+
+/** The only key of a row that differs from `name` just in case and spaces. Files match their columns so, too. */
+export function findRespelledKey(row: object, name: string): string | undefined {
+  const folded = foldName(name);
+  const matches = Object.keys(row).filter((key) => foldName(key) === folded);
+  return matches.length === 1 ? matches[0] : undefined;
 }
 
 /** Names of the getters that an instance inherits from its classes. */

@@ -12,6 +12,9 @@ export type KeySelection = {
   readonly used: readonly string[];
   readonly dropped: readonly string[];
   readonly isExclusive: boolean;
+  /** For a trained model: the columns of its features, and those that each record must have. */
+  readonly features?: readonly string[];
+  readonly required?: readonly string[];
 };
 
 /** Returns a test for the keys that need a column. So does the first key of a dropped field, which its option must find. */

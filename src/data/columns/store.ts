@@ -28,6 +28,8 @@ export type TableOrigin = {
   readonly isTexts: boolean;
   /** The file declares its types, and has null for a missing value. */
   readonly isTyped?: true;
+  /** See `Probe`. */
+  readonly absentColumns?: readonly string[];
   /** Defaults of the load's `TableOptions`. */
   readonly options: {
     readonly decimal?: ',' | '.';
@@ -41,6 +43,8 @@ export type ColumnTable = {
   /** The columns to read, in order. Other columns of the batches are ignored. */
   readonly names: readonly string[];
   readonly batches: readonly StoredBatch[];
+  /** The columns that some rows lack. */
+  readonly absentColumns?: readonly string[];
 };
 
 type StoreOptions = {

@@ -65,20 +65,44 @@ function describeParts(
   return parts;
 }
 
+type ArrangedPart = PartColumns & { readonly sources: readonly ColumnSource[] };
+
+/** The columns of the table that a file lacks. */
+function listAbsent({ partitions, nested, sources }: ArrangedPart): string[] {
+  const present = new Set([...partitions.keys(), ...[...nested.values()].flat()]);
+  return sources.flatMap(({ name, from }) => (from === '' && !present.has(name) ? name : []));
+}
+
+/** Those of a model's optional columns that are not among `names`. */
+function findLacking(names: readonly string[], { optionalNames = [] }: ProbeRequest): string[] {
+  if (names.length === 0 || optionalNames.length === 0) return [];
+  const present = new Set(names.map(foldName));
+  return optionalNames.filter((name) => !present.has(foldName(name)));
+}
+
+/** Appends the optional columns that a file lacks, unless it has no column of the model, and so is the wrong file. */
+function addOptional(
+  sources: readonly ColumnSource[],
+  { omitsMissing }: PartColumns,
+  request: ProbeRequest,
+) {
+  const names = sources.map(({ name }) => name);
+  const known = new Set(request.names?.map(foldName));
+  if (!omitsMissing && !names.some((name) => known.has(foldName(name)))) return sources;
+  return [...sources, ...findLacking(names, request).map((name) => ({ name, from: '' }))];
+}
+
 /** Warns once of each set of columns that some files lack. */
 function warnOfAbsentColumns(
   { notify }: Pick<Session, 'notify'>,
-  files: readonly (PartColumns & {
-    readonly path: string;
-    readonly sources: readonly ColumnSource[];
-  })[],
+  files: readonly (ArrangedPart & { readonly path: string })[],
 ): void {
   const groups = new Map<string, { readonly path: string; readonly others: number }>();
-  for (const { path, partitions, nested, sources } of files) {
-    const present = new Set([...partitions.keys(), ...[...nested.values()].flat()]);
-    const absent = sources.filter(({ name, from }) => from === '' && !present.has(name));
+  for (const file of files) {
+    const { path } = file;
+    const absent = listAbsent(file);
     if (absent.length === 0) continue;
-    const list = formatTruncatedList(absent.map(({ name }) => `"${name}"`));
+    const list = formatTruncatedList(absent.map((name) => `"${name}"`));
     const group = groups.get(list);
     groups.set(list, group ? { ...group, others: group.others + 1 } : { path, others: 0 });
   }
@@ -159,7 +183,8 @@ export function planAlignment(
   const isAligned = ({ inspection: { probe } }: InspectedPart) =>
     haveSameHeadings(probe, first) &&
     parsePartitions(probe.path).size + (probe.emptyColumns?.length ?? 0) === 0;
-  if (files.every(isAligned)) return new Map();
+  if (files.every(isAligned) && findLacking(listHeadings(first), request).length === 0)
+    return new Map();
   const parts = describeParts(reporter, files, request);
   const isSamples = request.purpose === 'samples';
   // Files of ratings are read by their own names, in any order.
@@ -171,14 +196,19 @@ export function planAlignment(
     .map((file, i) => ({
       ...file,
       ...parts[i]!,
-      sources: lists[i]!,
+      sources: addOptional(lists[i]!, parts[i]!, request),
       isFirst: file.path === files[0]!.path,
     }))
     .filter(
       ({ sources, nested }) => nested.size > 0 || sources.some(({ from }, at) => from !== at),
     );
   warnOfAbsentColumns(reporter, changed);
-  return new Map(
-    changed.map((file) => [file.path, (session) => alignPart(session, file, request)]),
-  );
+  const align = async (session: Session, file: (typeof changed)[number]) => {
+    const aligned = await alignPart(session, file, request);
+    const absentColumns = [...(aligned.probe.absentColumns ?? []), ...listAbsent(file)];
+    return absentColumns.length === 0
+      ? aligned
+      : { ...aligned, probe: { ...aligned.probe, absentColumns } };
+  };
+  return new Map(changed.map((file) => [file.path, (session) => align(session, file)]));
 }

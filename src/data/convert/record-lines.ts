@@ -10,6 +10,9 @@ export type RecordLines = {
   readonly runs: readonly Run[];
 };
 
+/** The records from `first` to before `last`, counted from 0, lack the key `name`. */
+export type IncompleteRecords = { readonly first: number; last: number; readonly name: string };
+
 /** Hosts exchange the runs, so their number must not grow with the rows. */
 const RUNS_MAX = 1000;
 

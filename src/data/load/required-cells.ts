@@ -1,13 +1,15 @@
-// Refuses the rows that a saved model cannot predict, because they lack a number for which it has no substitute.
+// Refuses the rows of an evaluation or an update that lack a number for which the saved model has no substitute.
+// A prediction lists such rows instead: ../table/invalid-rows.ts.
 import { SystemError } from '../../base/errors.ts';
 import { loadColumn } from '../../engine/dataset/rows/columns.ts';
 import type { FeatureColumn, Schema } from '../../engine/dataset/schema.ts';
 import type { LoadedSamples } from './sample-options.ts';
 import { gatherShards, type Session } from './session.ts';
 
-function explainRequired(feature: FeatureColumn): string | undefined {
+/** Why a feature must not be missing; undefined if it may. */
+export function explainRequired(feature: FeatureColumn): string | undefined {
   if (feature.aside === 'required') return 'it is the base margin';
-  return 'unimputed' in feature ? 'the imported model has no imputer' : undefined;
+  return 'unimputed' in feature ? 'the model has no imputer' : undefined;
 }
 
 /** All hosts call this. `schema`: the model's. @throws ERR_DATA for the first such row of a column */

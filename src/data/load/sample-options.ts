@@ -33,6 +33,8 @@ export type SamplesOptions = LoadOptions &
     readonly compared?: boolean | undefined;
     /** CSV, with `like`: a split has taken the rows from the table that the model was trained on (../table/strays.ts). */
     readonly isSplitPart?: boolean | undefined;
+    /** CSV, with `like`: a row that the model cannot predict is listed in `invalidRows`. By default it is an error. */
+    readonly keepsInvalidRows?: boolean | undefined;
     /** CSV, with `like`: also drop notes and totals below the table. By default every line gets a prediction. */
     readonly dropsFooter?: boolean | undefined;
     /** CSV: column types and other settings that cannot be inferred from the file. */
@@ -118,6 +120,11 @@ export type WeightRules = {
 /** True if the rows are read to be trained on: a training set, or the batch of a warm start. */
 export const isForTraining = ({ like, extend }: Pick<SamplesOptions, 'like' | 'extend'>): boolean =>
   like === undefined || extend === true;
+
+/** True if each row must be readable. Rows that are scored or trained on may be as untidy as a training set. */
+export const isForPrediction = (
+  options: Pick<SamplesOptions, 'like' | 'extend' | 'compared' | 'isSplitPart'>,
+): boolean => !isForTraining(options) && !options.compared && !options.isSplitPart;
 
 export type LoadedSamples = Samples & {
   readonly format: Format;

@@ -1,6 +1,6 @@
 // Rules by which a parser reads a text: plain data, sent with each chunk (tasks.ts).
 import type { Labelling } from '../../engine/dataset/dataset.ts';
-import type { NumberColumn, Schema } from '../../engine/dataset/schema.ts';
+import type { FeatureColumn, NumberColumn, Schema } from '../../engine/dataset/schema.ts';
 import type { OnesPool } from '../../engine/dataset/shared-ones.ts';
 import type { BagShape, Shift, CsvShape, RatingsShape } from '../probe/shapes.ts';
 
@@ -189,6 +189,8 @@ export type TableRules = ColumnRules &
     readonly exactCount: number;
     /** The ascending output columns whose remainders are kept (engine/dataset/rows/remainders.ts). */
     readonly remainderColumns?: readonly number[] | undefined;
+    /** For rows to predict: the features whose invalid cells are listed. */
+    readonly checks?: readonly CheckedFeature[] | undefined;
     /** The fields that are rounded by the thresholds of their features: see round-cells.ts. */
     readonly rounded?: readonly {
       readonly field: number;
@@ -196,6 +198,17 @@ export type TableRules = ColumnRules &
       readonly locale: Pick<Schema, 'decimal' | 'dayFirst'>;
     }[];
   };
+
+/** A feature of a model, and its record in the plan. */
+export type CheckedFeature = {
+  readonly feature: FeatureColumn;
+  readonly record: number;
+  /** The unreadable texts that it takes besides its strays. */
+  readonly allowed: readonly string[] | 'any';
+  /** The model has no substitute for a missing value. */
+  readonly isRequired: boolean;
+};
+
 export type ParseRules =
   | LibsvmRules
   | CsvRules

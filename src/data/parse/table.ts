@@ -1,7 +1,12 @@
 // The passes over a table's batches that encode its rows by a plan, and that count the words of a column.
 import { computeRemainder } from '../../base/remainder.ts';
-import { StagedColumn, COLUMN_BYTES } from '../../engine/memory/bindings/parse/columns.ts';
-import { countWorkBytes, Tally, TALLY } from '../../engine/memory/bindings/parse/encode.ts';
+import { COLUMN_BYTES } from '../../engine/memory/bindings/parse/columns.ts';
+import {
+  countWorkBytes,
+  locateKeptIndex,
+  Tally,
+  TALLY,
+} from '../../engine/memory/bindings/parse/encode.ts';
 import {
   IMPUTE_MISSING,
   ONLY_PLAIN,
@@ -18,7 +23,8 @@ import type { StagedBatch, TablePass } from './feed.ts';
 import { readScratchText, recordSkipped, runKernel } from './kernel.ts';
 import { createCellRounder } from './round-cells.ts';
 import { callParseKernel, type LoaderThread } from './thread.ts';
-import { collectUnreadable, STRAY_LENGTH } from '../cells/unreadable.ts';
+import { collectUnreadable } from '../cells/unreadable.ts';
+import { findInvalidCells, findRowLine, iterateUnreadCells } from './invalid-cells.ts';
 
 const gapCodes = {
   fill: IMPUTE_MISSING,
@@ -29,24 +35,10 @@ const gapCodes = {
 };
 
 /** The distinct unreadable texts of the tally at `at`. */
-function listUnreadTexts({ thread, lines, done }: StagedBatch, at: number): UnreadText[] {
-  const { arena, u32 } = thread;
-  const tally = viewStruct(arena, Tally, at);
-  if (tally.get('unreadRows') === 0) return [];
-  const column = viewStruct(arena, StagedColumn, tally.get('column'));
-  const [first, cells, entries] = [
-    tally.get('unreadRows'),
-    column.get('cells'),
-    column.get('entries'),
-  ];
+function listUnreadTexts(batch: StagedBatch, at: number): UnreadText[] {
   const texts = collectUnreadable<UnreadText>();
-  for (const row of arena.i32.subarray(first / 4, first / 4 + tally.get('unread'))) {
-    const entry = entries / 4 + 2 * u32[cells / 4 + 2 * row]!;
-    const bytes = Math.min(u32[entry + 1]! - u32[entry]!, 8 * STRAY_LENGTH);
-    const text = readScratchText(thread, u32[entry]!, bytes);
-    const line = done.lines + (lines === 0 ? row : arena.i32[lines / 4 + row]!);
-    texts.add({ text, line, cells: 1 });
-  }
+  for (const [row, text] of iterateUnreadCells(batch, at))
+    texts.add({ text, line: findRowLine(batch, row), cells: 1 });
   return texts.list();
 }
 
@@ -126,7 +118,13 @@ function encodeBatch(batch: StagedBatch, rules: TableRules): void {
   const { done, rows, columns, lines } = batch;
   const buffers = allocateOutput(batch, rules);
   const args = { rows, columns, lines, table: rules.known, gaps: gapCodes[rules.gaps] };
-  const all = { ...rules, ...buffers, ...args, x: buffers.value };
+  const all = {
+    ...rules,
+    ...buffers,
+    ...args,
+    x: buffers.value,
+    allowsLarge: Number(rules.checks !== undefined),
+  };
   const state = runKernel(batch, 'table_encode', all);
   if (state === undefined) return;
   recordSkipped(done, { missingLabel: state.dropped, missingValue: state.broken });
@@ -137,6 +135,8 @@ function encodeBatch(batch: StagedBatch, rules: TableRules): void {
   const records = rules.gaps === 'plain' ? 0 : rules.records;
   const tallies = readTallies(batch, buffers.tallies, records);
   if (state.rows === 0 && !hasCells(tallies)) return;
+  const keptIndex = buffers.work + locateKeptIndex(rows, rules.records);
+  const invalid = rules.checks && findInvalidCells(batch, rules.checks, { ...all, keptIndex });
   const groups = rules.groups ? buffers.ids + rows * 8 : 0;
   // Several targets are the last arrays, and a single label is the first.
   const skipped = rules.exactCount > 1 ? buffers.exactCount - rules.exactCount : 0;
@@ -151,6 +151,7 @@ function encodeBatch(batch: StagedBatch, rules: TableRules): void {
       remainders: storeRemainders(batch.thread, kept, { ...buffers, rows: state.rows }),
     }),
     ...(records > 0 && { tallies }),
+    ...(invalid && { invalid }),
   });
 }
 

@@ -5,7 +5,7 @@ import type { SavedText, SavedValues, TypedTable } from '../columns/source.ts';
 import type { SkippedRows } from '../../base/row-counts.ts';
 import type { Message } from '../../base/message.ts';
 import type { Tidying } from '../tidy/findings.ts';
-import type { RecordLines } from '../convert/record-lines.ts';
+import type { IncompleteRecords, RecordLines } from '../convert/record-lines.ts';
 
 export const formats = [
   'libsvm',
@@ -183,6 +183,10 @@ export type Probe = {
   readonly emptyColumns?: readonly string[] | undefined;
   /** Set for JSON, Parquet and Arrow: by column name, the types of its cells other than strings. */
   readonly cellTypes?: ColumnCellTypes | undefined;
+  /** The columns that some records lack, or that were added to the file as empty ones. */
+  readonly absentColumns?: readonly string[] | undefined;
+  /** The JSON records that lack a key which the model requires. */
+  readonly incompleteRecords?: readonly IncompleteRecords[] | undefined;
   /** Set if the text was converted from JSON, and still has a line for each record. */
   readonly recordLines?: RecordLines | undefined;
 };
@@ -192,6 +196,10 @@ export type RatingText = readonly [text: string, value: number];
 
 /** The probes of the files of a load. */
 export type Probes = readonly [Probe, ...Probe[]];
+
+export const listAbsentColumns = (probes: Probes): string[] => [
+  ...new Set(probes.flatMap(({ absentColumns = [] }) => absentColumns)),
+];
 
 /** The size of a file's text; for a typed table, an estimate. */
 export const countTextBytes = ({ bytes, typed }: Pick<Probe, 'bytes' | 'typed'>): number =>

@@ -5,7 +5,7 @@ import { upTo } from '../../base/lists.ts';
 import { chooseIdxArrays } from '../load-samples.ts';
 import { probeFiles } from '../load/files.ts';
 import { withSession, type LoadHost, type Session } from '../load/session.ts';
-import type { Probes } from '../probe/shapes.ts';
+import { listAbsentColumns, type Probes } from '../probe/shapes.ts';
 import { asCsvShape } from '../table/profile.ts';
 import { findFields, type ReadOptions, type TableContents } from './contents.ts';
 import { declaresTypes } from './declared-columns.ts';
@@ -59,8 +59,13 @@ async function explainDocuments(
 }
 
 /** Reads files that were probed as a table. The session must save values. */
-export const readProbedTable = (session: Session, probes: Probes, options: ReadOptions) =>
-  (probes.some(declaresTypes) ? readDeclaredTable : readDenseTable)(session, probes, options);
+export async function readProbedTable(session: Session, probes: Probes, options: ReadOptions) {
+  const read = probes.some(declaresTypes) ? readDeclaredTable : readDenseTable;
+  const table = await read(session, probes, options);
+  const absentColumns = listAbsentColumns(probes);
+  if (absentColumns.length === 0 || table.origin === undefined) return table;
+  return { ...table, origin: { ...table.origin, absentColumns } };
+}
 
 /** The result may have more columns than `options.columns`. @throws ERR_DATA, ERR_CONFIG, ERR_LIMIT, ERR_ABORTED */
 export function readTableFiles(

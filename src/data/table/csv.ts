@@ -105,6 +105,32 @@ async function loadPlain(session: Session, probes: Probes, baseOptions: SamplesO
   return undefined;
 }
 
+/** For a model of a matrix, whose cells must all be numbers. */
+async function loadByPosition(
+  session: Session,
+  probes: Probes,
+  options: SamplesOptions & { readonly like: NonNullable<SamplesOptions['like']> },
+): Promise<LoadedSamples> {
+  const plan = mapColumnsByPosition(probes[0], options.like, options);
+  const mark = session.arena.mark();
+  try {
+    return await loadTable(session, probes, options, plan);
+  } catch (error) {
+    if (!options.keepsInvalidRows || toFault(error).code !== 'ERR_DATA') throw error;
+  }
+  session.arena.release(mark);
+  // The plain-number kernel stops at the first other cell. The general one lists their rows.
+  const { plain: _, schema, mapping, ...notes } = plan;
+  const features = mapping.features.map(({ feature, field }) => {
+    return { feature: { ...feature, unimputed: true as const }, field };
+  });
+  return loadTable(session, probes, options, {
+    ...notes,
+    schema: { ...schema, recordsStrays: true },
+    mapping: { ...mapping, features },
+  });
+}
+
 /** `columns` lists the features. Weights and offsets are none, but are read as features before they are taken out. */
 function addRowColumns(options: SamplesOptions): SamplesOptions {
   const { table, rowColumns = {} } = options;
@@ -132,11 +158,8 @@ export async function loadCsv(
   const options = omitAbsentColumns(session, first, narrowTemplate(first, addRowColumns(given)));
   const { like } = options;
   requireSameColumns(probes);
-  if (like !== undefined && like.schema === undefined) {
-    return withoutSchema(
-      await loadTable(session, probes, options, mapColumnsByPosition(first, like, options)),
-    );
-  }
+  if (like !== undefined && like.schema === undefined)
+    return withoutSchema(await loadByPosition(session, probes, { ...options, like }));
   // If the classes of a plain table were refused, its labels are read as numbers by the faster kernel, in a further load.
   const isPlain = findPlainFields(first, options) !== undefined;
   const examined = isPlain ? { ...options, isNumericLabel: undefined } : options;

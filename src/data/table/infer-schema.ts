@@ -1,9 +1,15 @@
 // Determines how a table is read: a training set by its own cells, a later file by the schema of a trained model.
+import type { RefusedRows } from '../../base/invalid-rows.ts';
 import { limits } from '../../base/limits.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
-import type { InferTargetKind, SamplesOptions, TableOptions } from '../load/sample-options.ts';
+import {
+  isForPrediction,
+  type InferTargetKind,
+  type SamplesOptions,
+  type TableOptions,
+} from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
 import { isNa, isMissing, isMissingLabel } from '../missing.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
@@ -44,6 +50,8 @@ export type TableSchemaPlan = {
   readonly columns?: readonly ColumnStats[];
   /** The same with the rows that training skips, if these were examined too. */
   readonly allColumns?: readonly ColumnStats[] | undefined;
+  /** Rows to predict that have a faulty vector. */
+  readonly refused?: readonly RefusedRows[];
   /** Kind of the labels, inferred from the cells. */
   readonly labels?: Labelling;
   readonly notes: readonly Message[];
@@ -286,14 +294,12 @@ export async function applySchema(
   const profileOptions = { asTexts, ...chooseTextLimits(schema), codes };
   const profiled = await profileDataRows(session, probes, profileOptions);
   const { columns } = profiled;
-  await checkLists(session, { probes, columns }, { vectors: listFixedLists(saved), codes });
+  const listRules = { vectors: listFixedLists(saved), codes, listsRows: isForPrediction(options) };
+  const refused = await checkLists(session, { probes, columns }, listRules);
   const locale = inferLocale(columns, table, asCsvShape(first), schema);
-  const file = {
-    schema,
-    table,
-    isConverted: session.texts.of(first.path).table !== undefined,
-    probe: first,
-  };
+  const isConverted = session.texts.of(first.path).table !== undefined;
+  const refusesRows = schema.recordsStrays === true && isForPrediction(options);
+  const file = { schema, table, isConverted, probe: first, refusesRows };
   const features = listSchemaColumns(schema).flatMap((feature, i): FieldMapping['features'] => {
     const field = matched.fields[i] ?? 0;
     const needed = i >= schema.features.length && compared;
@@ -332,6 +338,6 @@ export async function applySchema(
   const read = compared || options.extend ? mapping : { ...mapping, label: undefined };
   if (schema.recordsStrays && !options.isSplitPart) checkFormatChanges(read, columns, file);
   const changes = warnOfFormatChanges(mapping, columns, { trained: schema, current: locale });
-  const forms = prefixWithPath(first, changes);
-  return { schema, mapping, columns, notes: matched.notes, doubts: [...matched.doubts, ...forms] };
+  const doubts = [...matched.doubts, ...prefixWithPath(first, changes)];
+  return { schema, mapping, columns, refused, notes: matched.notes, doubts };
 }

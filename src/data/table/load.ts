@@ -41,7 +41,12 @@ import { createTablePlans, asCsvShape } from './profile.ts';
 import { inferSchema, applySchema, type TableSchemaPlan } from './infer-schema.ts';
 import { takeTargets, countFeatureColumns, previewWithTargets } from './targets.ts';
 import { addBatchMeans, findWeightField, fitMeans, type LoadedRows } from './weighted-means.ts';
-import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
+import {
+  isForPrediction,
+  isForTraining,
+  type LoadedSamples,
+  type SamplesOptions,
+} from '../load/sample-options.ts';
 import type { TableRules } from '../parse/rules.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import { sampleDefaults } from '../../engine/dataset/dataset.ts';
@@ -51,6 +56,7 @@ import { listTidyNotes } from '../tidy/findings.ts';
 import { profileAllRows, planUsedRows } from './skipped-rows.ts';
 import { hasThresholds } from '../cells/thresholds.ts';
 import { fieldNeed } from '../parse/needs.ts';
+import { findInvalidRows, listCheckedFeatures, omitRefusedCells } from './invalid-rows.ts';
 import { addStrays, checkUnreadable } from './strays.ts';
 
 /** Fills missing cells with the mean of their column. In columns without a mean the cells stay missing. */
@@ -111,7 +117,7 @@ export async function planRows(
   probes: Probes,
   placing: FieldMapping,
   rows: Pick<TableRules, 'columns' | 'stride' | 'labelled' | 'gaps'> &
-    Partial<Pick<TableRules, 'exactCount' | 'remainderColumns' | 'ones'>>,
+    Partial<Pick<TableRules, 'exactCount' | 'remainderColumns' | 'ones' | 'checks'>>,
 ) {
   const { fields } = asCsvShape(probes[0]);
   const { id = -1, group = -1 } = placing;
@@ -213,9 +219,12 @@ async function createRowPlans(
   const sharesOnes = options.sharesOnes === true && options.sparse && !isWeighed;
   const ones = sharesOnes ? createOnesPool(session.arena) : undefined;
   const rows = { columns, stride, labelled, gaps, exactCount, remainderColumns, ones } as const;
+  const checks = isForPrediction(options)
+    ? listCheckedFeatures({ mapping, schema }, probes)
+    : undefined;
   const absent = listAbsentColumns({ mapping, schema }, like?.weightColumn);
-  const plans = await planRows(session, probes, { ...mapping, absent }, rows);
-  return { plans, labelled };
+  const plans = await planRows(session, probes, { ...mapping, absent }, { ...rows, checks });
+  return { plans, labelled, checks };
 }
 
 async function parseRows(
@@ -292,7 +301,7 @@ async function fitSchema(
   options: SamplesOptions,
 ): Promise<Schema> {
   const { probes } = training;
-  checkUnreadable(training, probes, options);
+  if (!isForPrediction(options)) checkUnreadable(training, probes, options);
   if (!isForTraining(options)) return training.schema;
   const isFirst = options.like === undefined;
   const fitted = isFirst
@@ -342,8 +351,8 @@ async function readRows(
   training: TableSchemaPlan,
   baseOptions: SamplesOptions & { readonly coarseColumns: readonly number[] | undefined },
 ): Promise<LoadedSamples> {
-  const known = baseOptions.like?.schema;
   const [first] = probes;
+  const known = baseOptions.like?.schema;
   const { mapping, plain, labels = baseOptions.labels ?? 'class' } = training;
   const { targets } = training.schema;
   const options = {
@@ -353,7 +362,8 @@ async function readRows(
     ...chooseLayout(training, baseOptions),
   };
   const { columns, sparse } = options;
-  const { plans, labelled } = await createRowPlans(initialSession, probes, training, options);
+  const rowPlans = await createRowPlans(initialSession, probes, training, options);
+  const { plans, labelled, checks } = rowPlans;
   const preview =
     options.preview && targets ? previewWithTargets(options.preview, targets) : options.preview;
   const { session, parsed } = await parseRows(initialSession, plans, { ...options, preview });
@@ -388,6 +398,7 @@ async function readRows(
     ...omitUndefined({ remainderColumns: listRemainderColumns(schema, options) }),
     columnNames: plain && !schema.named ? [] : columnNames(schema),
     schema,
+    ...(checks && (await findInvalidRows(session, parsed, { ...training, probes, checks }))),
     ...(mapping.label === undefined && { unlabelled: true as const }),
     ...(await collectRowNames(session, { parsed, probe: first }, mapping, options)),
     notes: [...training.notes, ...describeDateDrift(cells, options)],
@@ -395,7 +406,7 @@ async function readRows(
       ...listTidyNotes(probes, parsed.rowCounts.skipped),
       ...training.doubts,
       ...warnOfDroppedRows(parsed, first.path, lacking),
-      ...warnOfUnreadCells(cells, options),
+      ...warnOfUnreadCells(checks ? omitRefusedCells(cells, checks) : cells, options),
       ...warnings,
     ],
   };

@@ -27,6 +27,8 @@ type PredictionFile = {
   readonly schema: Schema;
   readonly table: TableOptions;
   readonly probe: Probe;
+  /** Each row with an unreadable cell is refused on its own: see invalid-rows.ts. */
+  readonly refusesRows?: boolean;
 };
 
 function overrideForm(form: CellFormat, { table }: PredictionFile): CellFormat {
@@ -67,6 +69,7 @@ export function adaptFeatureToFile(
   // Fewer than 10 rows may all be unreadable by chance.
   if (
     kind === 'number' &&
+    !file.refusesRows &&
     column !== undefined &&
     column.rows >= 10 &&
     hasNoNumbers(feature, column)

@@ -57,11 +57,10 @@ function unreadableError(feature: NumberColumn, { path, line, text }: LocatedTex
 }
 
 /**
- * Rows to predict may have only the strays of the training data. Rows that are scored or trained on may have new ones, as a
- * training set may, unless these are most of a column. @throws ERR_DATA
+ * Rows that are scored or trained on may have new strays, as a training set may, unless these are most of a column.
+ * invalid-rows.ts checks rows to predict. @throws ERR_DATA
  */
 export function checkUnreadable(table: ReadTable, probes: Probes, options: SamplesOptions): void {
-  const isPredicted = !isForTraining(options) && !options.compared && !options.isSplitPart;
   const allowsNone = options.table?.missing === 'error' && !options.imputesUnreadable;
   for (const { feature, readable, texts } of listUnreadable(table, probes)) {
     const [first] = texts;
@@ -73,7 +72,7 @@ export function checkUnreadable(table: ReadTable, probes: Probes, options: Sampl
     const unknown = texts.filter(({ text }) => !isKnownMissing(feature, text));
     const count = sumBy(unknown, ({ cells }) => cells);
     const isMost = count >= MIN_CELLS && count > readable && feature.strays === undefined;
-    if (unknown[0] && (isPredicted || isMost)) throw unreadableError(feature, unknown[0]);
+    if (unknown[0] && isMost) throw unreadableError(feature, unknown[0]);
   }
 }
 

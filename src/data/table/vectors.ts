@@ -1,6 +1,7 @@
 // A vector is one value, although it has a column for each number. This finds the vectors of a training set by the counts of
 // its profile, and refuses a row whose vector has another length, a gap or a word.
 import { SystemError } from '../../base/errors.ts';
+import type { RefusedRows } from '../../base/invalid-rows.ts';
 import { maxBy, minBy, sumBy } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import type { Schema } from '../../engine/dataset/schema.ts';
@@ -107,32 +108,42 @@ function findFault(
 
 type Table = { readonly probes: Probes; readonly columns: readonly ColumnStats[] };
 
-/** `codes`: the cells that are missing values. @throws ERR_DATA that names a row */
+type ListRules = {
+  readonly vectors: readonly FixedList[];
+  /** The cells that are missing values. */
+  readonly codes: readonly string[];
+  /** Faulty rows are returned, and are no error. */
+  readonly listsRows?: boolean;
+};
+
+/** @throws ERR_DATA that names a row */
 export async function checkLists(
   session: Session,
   { probes, columns }: Table,
-  {
-    vectors: lists,
-    codes,
-  }: { readonly vectors: readonly FixedList[]; readonly codes: readonly string[] },
-): Promise<void> {
+  { vectors: lists, codes, listsRows = false }: ListRules,
+): Promise<RefusedRows[]> {
   const groups = new Map(
     lists.length > 0 ? groupItems(columns).map(({ name, items }) => [name, items]) : [],
   );
+  const refused: RefusedRows[] = [];
   for (const list of lists) {
     const [{ name, gaps = 'any' }, items = []] = [list, groups.get(list.name)];
     const rule = `column ${quoteExcerpt(name)} ${describeList(list)}`;
     const word = gaps === 'any' ? undefined : items.find(({ odd }) => odd)?.odd;
-    if (word) throw positionedError(word.path, word.line, 1, rule, quoteExcerpt(word.text));
-    const fault = findFault(
-      list,
-      items,
-      columns.find((column) => column.name === name),
-    );
-    if (fault === undefined) continue;
+    const whole = columns.find((column) => column.name === name);
+    const fault = findFault(list, items, whole);
+    if ((word ?? fault) === undefined) continue;
     // Browsers lack the reader.
     const reader = await import('#node-lazy/data/vectors/faulty-row').catch(() => undefined);
-    await reader?.throwAtFaultyRow(session, probes, { ...fault, rule, codes });
-    throw new SystemError('ERR_DATA', msg`${probes[0].path}: ${rule}; found ${fault.found}`);
+    if (listsRows && reader) {
+      const names = items.slice(0, list.length + 1).map((item) => item.name);
+      const listing = { list, items: names, hasWhole: whole !== undefined, rule, codes };
+      refused.push(await reader.listFaultyRows(session, probes, listing));
+      continue;
+    }
+    if (word) throw positionedError(word.path, word.line, 1, rule, quoteExcerpt(word.text));
+    await reader?.throwAtFaultyRow(session, probes, { ...fault!, rule, codes });
+    throw new SystemError('ERR_DATA', msg`${probes[0].path}: ${rule}; found ${fault!.found}`);
   }
+  return refused;
 }

@@ -15,6 +15,7 @@ import type { LoadedPart } from './rows/loaded.ts';
 import type { Schema } from './schema.ts';
 import type { SpillFile } from './spill/locations.ts';
 import { upTo } from '../../base/lists.ts';
+import type { InvalidRows } from '../../base/invalid-rows.ts';
 import type { RowCounts } from '../../base/row-counts.ts';
 
 /** A number that is subtracted from a column before its values are rounded to f32. */
@@ -196,6 +197,8 @@ export type Samples = LabelScaling & {
   readonly label?: LabelChoice;
   /** Set if several columns are predicted; `labels` is then 'none'. A file to test or predict may lack some of them. */
   readonly targets?: readonly Target[];
+  /** The rows to predict that the model cannot read, on all hosts. Their values are placeholders. */
+  readonly invalidRows?: InvalidRows;
   /** The file has no label column: every target is −1, or NaN. */
   readonly unlabelled?: true;
   /** Names of this host's rows, if they were requested and the file has them. */

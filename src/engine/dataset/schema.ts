@@ -43,6 +43,8 @@ type FeatureBase = ColumnRef & {
   readonly merged?: true;
   /** An item of a list that some lists of the training data were too short for: a single row may lack it. */
   readonly ragged?: true;
+  /** Some training row lacked the column, so later rows may: see data/table/optional-columns.ts. */
+  readonly optional?: true;
   /** The first item of a vector. What a row may lack of it: nothing, the `whole` vector, or `any` item. */
   readonly vector?: 'none' | 'whole' | 'any';
   /** The number of cells so far, if later batches go on fitting the feature: its mean, or the rarity of new words. */
@@ -183,6 +185,8 @@ export type IgnoredColumn = ColumnRef & {
   readonly usableAs?: Encoding;
   /** For an empty column: the type that an option gave it. It applies when a warm start finds values. */
   readonly declaredAs?: Encoding | 'numeric';
+  /** See `FeatureColumn.optional`. */
+  readonly optional?: true;
 };
 
 export type Schema = {
@@ -196,6 +200,8 @@ export type Schema = {
   readonly logicalTypes?: true;
   /** The features list their `strays`. Older models take any unreadable cell as missing. */
   readonly recordsStrays?: true;
+  /** The features say whether they are `optional`. For other models it is enough that one row of a batch has a column. */
+  readonly recordsOptional?: true;
   readonly fields: number;
   readonly features: readonly FeatureColumn[];
   readonly leftOut: readonly IgnoredColumn[];
@@ -229,6 +235,10 @@ export const predictsDates = ({ schema }: { readonly schema?: unknown }): boolea
 /** Name of the file column that a feature is computed from. */
 export const sourceColumnName = ({ name, part }: Pick<FeatureColumn, 'name' | 'part'>): string =>
   part?.column ?? name;
+
+/** True if a row need not have the feature's column. */
+export const mayBeAbsent = ({ aside, ragged, optional }: FeatureColumn): boolean =>
+  (aside ?? ragged ?? optional) !== undefined;
 
 /** Keeps only the first feature of each file column. */
 export function uniqueBySourceColumn(features: readonly FeatureColumn[]): readonly FeatureColumn[] {

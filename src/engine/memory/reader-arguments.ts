@@ -29,7 +29,7 @@ export const readerArguments = {
   parse_csv: ['text', 'end', 'state', 'delimiter', 'columns', 'labelColumn', 'keep', 'stride', 'rowsMax', 'labelsMax', 'labelBytesMax', 'labels', 'numeric', 'target', 'x', 'exact'],
   date_read: ['p', 'end', 'forms', 'state'],
   table_words: ['rows', 'column', 'state', 'table', 'thread', 'entriesMax', 'index', 'counts'],
-  table_encode: ['rows', 'fields', 'columns', 'lines', 'state', 'records', 'plan', 'table', 'thread', 'stride', 'labelled', 'gaps', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'work', 'tallies', 'target', 'rowStart', 'index', 'x', 'ids', 'exact', 'exactFrom', 'exactCount'],
+  table_encode: ['rows', 'fields', 'columns', 'lines', 'state', 'records', 'plan', 'table', 'thread', 'stride', 'labelled', 'gaps', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'work', 'tallies', 'target', 'rowStart', 'index', 'x', 'ids', 'exact', 'exactFrom', 'exactCount', 'allowsLarge'],
   ids_slots: ['table', 'slots', 'count'],
   ids_merge: ['block', 'table', 'numbers'],
   ids_lines: ['p', 'end', 'table', 'numbers'],

@@ -86,9 +86,10 @@ export function orphanedFault(launcher: string): Fault {
   return { code: 'ERR_PEER_LOST', message };
 }
 
-/** The exit code of a result: 0, unless the training was ended early by a request, or a check has failed. */
+/** The exit code of a result: 0, unless the training was ended early by a request, a check has failed, or some rows have no prediction. */
 export function resultExitCode(done: JobDone): number {
   if (done.command === 'simulate' && 'checks' in done.result) return Number(!done.result.passed);
+  if (done.command === 'predict' && done.invalidRows) return exitCodeOf('ERR_DATA');
   const by = done.command === 'train' ? done.result.stoppedEarly : undefined;
   return by === undefined ? 0 : earlyEndCodes[by];
 }

@@ -14,6 +14,8 @@ import { filterHooks } from '../host/job-host.ts';
 import type { JobEvent, JobHooks, PredictJob } from '../job.ts';
 import { createReadOptions, withLoaders } from '../read/input.ts';
 import type { ByteSink } from '../writers/table-writer.ts';
+import { sumInvalidRowReports, type InvalidRowReport } from '../../base/invalid-rows.ts';
+import { checkSomeValid, reportInvalid } from '../predict/invalid-rows.ts';
 import { planBatches, type Batch, type SizedFile } from './batches.ts';
 import { withPartFolder, type PartFolder } from './part-folder.ts';
 import {
@@ -45,6 +47,14 @@ type Context = Pick<LoadOptions, 'tableStart'> & {
   readonly folder: PartFolder;
 };
 
+/** What has become of some records. */
+type Outcome = { readonly rowCounts: RowCounts; readonly invalid: InvalidRowReport };
+
+const sumOutcomes = (all: readonly Outcome[]): Outcome => ({
+  rowCounts: sumRowCounts(all.map(({ rowCounts }) => rowCounts)),
+  invalid: sumInvalidRowReports(all.map(({ invalid }) => invalid)),
+});
+
 function selectShare(data: Dataset, rank: number): Share & { readonly rows: number } {
   if (data.kind === 'corpus')
     return { data, first: 0, rows: sumBy(data.blocks, ({ documents }) => documents) };
@@ -58,17 +68,20 @@ function selectShare(data: Dataset, rank: number): Share & { readonly rows: numb
   return { data: { ...ratings, count }, first, rows: count };
 }
 
-/** All hosts read the files together, and each writes its share of the rows. Rank 0 counts the records read and skipped. */
-function predictShare({ job, applied, hooks, read, folder }: Context): Promise<RowCounts> {
+/** All hosts read the files together, and each writes its share of the rows. Rank 0 counts the records that are read, skipped and invalid. */
+function predictShare({ job, applied, hooks, read, folder }: Context): Promise<Outcome> {
   const { world } = applied.session;
   return read(job, { applied, hooks: filterHooks(world, hooks) }, async (data, write) => {
     await folder.begin();
     const share = selectShare(data, world.rank);
-    const counts = world.rank === 0 ? data.rowCounts! : declareRows(0);
+    const { rowCounts, invalid } = sumOutcomes(
+      world.rank === 0 ? [{ rowCounts: data.rowCounts!, invalid: reportInvalid(data) }] : [],
+    );
+    const report = (used: number) => ({ rowCounts: { ...rowCounts, used }, invalid });
     const writePart = (own: AppliedModel) => folder.writePart(0, (sink) => write(own, share, sink));
     // The hosts exchange values while they infer topics, so those without documents take part, too.
-    if (data.kind === 'corpus') return { ...counts, used: await writePart(applied) };
-    return { ...counts, used: share.rows > 0 ? await applyAlone(applied, writePart) : 0 };
+    if (data.kind === 'corpus') return report(await writePart(applied));
+    return report(share.rows > 0 ? await applyAlone(applied, writePart) : 0);
   });
 }
 
@@ -128,10 +141,10 @@ async function predictBatches(
   context: Context,
   batches: readonly (readonly [number, Batch])[],
   files: readonly SizedFile[],
-): Promise<RowCounts> {
+): Promise<Outcome> {
   const { applied, folder } = context;
   let complete: Awaited<ReturnType<typeof findCompleteFiles>>;
-  const counts: RowCounts[] = [];
+  const outcomes: Outcome[] = [];
   for (const [index, { paths }] of batches) {
     let isRead = false;
     const predict = (all: readonly string[], extra: RowCounts) =>
@@ -140,10 +153,12 @@ async function predictBatches(
         await folder.begin();
         const own = subtractRowCounts(read.rowCounts!, extra);
         const data = { ...read, [read.kind === 'ratings' ? 'count' : 'rows']: own.used };
-        if (own.used === 0) return own;
-        return folder.writePart(index, async (sink) =>
+        const invalid = reportInvalid(data);
+        if (own.used === 0) return { rowCounts: own, invalid };
+        const rowCounts = await folder.writePart(index, async (sink) =>
           checkRowCounts(paths[0]!, own, await write(applied, { data, first: 0 }, sink)),
         );
+        return { rowCounts, invalid };
       });
     const written = await predict(paths, declareRows(0)).catch(async (error: unknown) => {
       if (isRead || !isDataError(error)) throw error;
@@ -154,9 +169,9 @@ async function predictBatches(
         throw error;
       return predict([...paths, ...complete.paths], complete.rowCounts);
     });
-    counts.push(written);
+    outcomes.push(written);
   }
-  return sumRowCounts(counts);
+  return sumOutcomes(outcomes);
 }
 
 /** Adds the types of the kept columns or row IDs to the job, so that all parts get the same schema. `paths`: this host's files. */
@@ -194,11 +209,11 @@ async function surveyInput(
   return isTyped ? withLoaders(host, survey, paths) : survey();
 }
 
-/** Returns the counts of all hosts. All hosts must call this. */
+/** Returns the outcome of all hosts. All hosts must call this. */
 export async function predictParts(
   job: PredictJob & { readonly out: string },
   { applied, hooks, read }: Pick<Context, 'applied' | 'hooks' | 'read'>,
-): Promise<RowCounts> {
+): Promise<Outcome> {
   const { world } = applied.session;
   const warnings: Message[] = [];
   // The topics of a document depend on its position in the corpus, which seeds the sampler.
@@ -237,7 +252,10 @@ export async function predictParts(
   return withPartFolder(job, { world, hooks }, async (folder) => {
     const own = await predict(folder);
     await folder.begin();
-    const all = sumRowCounts(await collective(world, 'row counts', (comm) => comm.allGather(own)));
-    return checkRowCounts(job.data[0]!, all, all.used);
+    const all = sumOutcomes(await collective(world, 'row counts', (comm) => comm.allGather(own)));
+    const { used } = all.rowCounts;
+    checkRowCounts(job.data[0]!, all.rowCounts, used);
+    checkSomeValid(all.invalid, used);
+    return all;
   });
 }

@@ -37,6 +37,7 @@ import { openTableWriter, withTableWriter } from '../writers/table-writer.ts';
 import { createEscapeWatcher } from './escape-warning.ts';
 import { filterHooks } from '../host/job-host.ts';
 import type { ReadRows, Share } from '../parts/predict-parts.ts';
+import { checkSomeValid, flagInvalidRows, pickInvalidRows, reportInvalid } from './invalid-rows.ts';
 import { withOutput } from '../writers/output.ts';
 import { countPredictions } from './prediction-columns.ts';
 import { layOutPredictions, type RowNames } from './predictions.ts';
@@ -392,7 +393,8 @@ async function* iteratePredictions(job: PredictJob, applied: AppliedModel, share
       job.inverse === true
         ? await restoreRows(session, { model, trained }, part as Samples)
         : await predictRows(session, model, loaded, part as never, { probabilities });
-    yield { predictions, names: findRowNames(share, first), first };
+    const blanks = flagInvalidRows(data, share.first + first, countPredictions(predictions));
+    yield { predictions, names: findRowNames(share, first), first, blanks };
   }
 }
 
@@ -414,6 +416,7 @@ const createRowReader =
       tableStart,
       values: 'ignored' as const,
       everyLine: true,
+      keepsInvalidRows: true,
       ...selectTableOptions({ ...applied.model, groupBy }, trained.facts),
     };
     return withRows(job, applied, readOptions, async ({ data }) => {
@@ -429,11 +432,14 @@ const createRowReader =
         const writer = await openTableWriter(layout, format, sink);
         await withTableWriter(writer, async (write) => {
           const offset = share.data.kind === 'corpus' ? share.data.first : share.first;
-          for await (const { predictions, names, first } of iteratePredictions(job, own, share)) {
-            if (readKept === undefined) await write({ predictions, names });
+          for await (const part of iteratePredictions(job, own, share)) {
+            if (readKept === undefined) await write(part);
             else
-              for await (const kept of readKept(offset + first, countPredictions(predictions)))
-                await write({ predictions, names: { kept } });
+              for await (const kept of readKept(
+                offset + part.first,
+                countPredictions(part.predictions),
+              ))
+                await write({ ...part, names: { kept } });
           }
         });
         return writer.countRows();
@@ -458,26 +464,28 @@ export function predictJob(job: PredictJob, hooks: JobHooks): Promise<JobDone> {
   if (out !== undefined && isFolderPath(out)) {
     return withPredictor(async (applied) => {
       const { predictParts } = await import('../parts/predict-parts.ts');
-      const rowCounts = await predictParts({ ...job, out }, { applied, hooks, read: readRows });
-      return { ...done, rows: rowCounts.used, rowCounts };
+      const { rowCounts, invalid } = await predictParts(
+        { ...job, out },
+        { applied, hooks, read: readRows },
+      );
+      return { ...done, rows: rowCounts.used, rowCounts, ...pickInvalidRows(invalid) };
     });
   }
   return withOutput(out, hooks, (sink) =>
     withPredictor((applied) =>
       readRows(job, { applied, hooks }, async (data, write) => {
         const [share, rows] = [{ data, first: 0 }, countRecords(data)];
+        const invalid = reportInvalid(data);
+        checkSomeValid(invalid, rows);
+        const result = { ...done, rows, ...pickInvalidRows(invalid) };
         if (previewRows === undefined) {
           const written = await write(applied, share, sink);
-          return {
-            ...done,
-            rows,
-            rowCounts: checkRowCounts(job.data[0]!, data.rowCounts!, written),
-          };
+          return { ...result, rowCounts: checkRowCounts(job.data[0]!, data.rowCounts!, written) };
         }
         const preview = createPreviewCollector(previewRows, applied.trained);
-        for await (const { predictions, names, first } of iteratePredictions(job, applied, share))
-          preview.add(predictions, names, first);
-        return { ...done, rows, ...pickRowCounts(data), preview: preview.end() };
+        for await (const part of iteratePredictions(job, applied, share))
+          preview.add(part.predictions, part.names, part);
+        return { ...result, ...pickRowCounts(data), preview: preview.end() };
       }),
     ),
   );

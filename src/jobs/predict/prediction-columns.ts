@@ -21,6 +21,8 @@ export type Source = (first: number, last: number) => Cells;
 export type Column = CellFormat & {
   readonly name: string;
   readonly read: Source;
+  /** Set if the cells are copied from the input, so that a row without a prediction has them too. */
+  readonly isInput?: true;
   /** Set if the cells are escaped already. */
   readonly escape?: 'none';
   /** The type and the values for binary formats, if they are not those of the cells. */
@@ -218,8 +220,11 @@ function gatherValues({ index, labels, digits }: Column, cells: Cells, rows: num
   return values;
 }
 
+/** The rows to write. `blanks` has a cell for each row from 0 on, which is 1 if the row has no prediction. */
+export type OutputRows = Range & { readonly blanks?: Int32Array | undefined };
+
 /** The columns for a binary format. Numbers are not rounded. */
-export const toTypedRows = (columns: readonly Column[], range: Range): TypedRows => ({
+export const toTypedRows = (columns: readonly Column[], range: OutputRows): TypedRows => ({
   rows: range.last - range.first,
   fields: columns.map((column) => ({
     name: column.name,
@@ -228,11 +233,19 @@ export const toTypedRows = (columns: readonly Column[], range: Range): TypedRows
   read(from, to) {
     const [first, last] = [range.first + from, range.first + to];
     const sources = new Map<Source, Cells>();
-    return columns.map((column) => {
+    const readValues = (column: Column) => {
       const { typed, read } = column;
       if (typed !== undefined) return typed.read(first, last);
       if (!sources.has(read)) sources.set(read, read(first, last));
       return gatherValues(column, sources.get(read)!, last - first);
+    };
+    const { blanks } = range;
+    return columns.map((column) => {
+      const values = readValues(column);
+      if (blanks === undefined || column.isInput) return values;
+      return Array.from<unknown, unknown>(values, (value, row) =>
+        blanks[first + row] ? null : value,
+      );
     });
   },
 });

@@ -6,7 +6,7 @@
 //   jsonl   an object a line:     {"id":"17","label":"spam","probabilities":{"ham":0.07, …}}
 //
 // csv and jsonl include the names of the rows in their file, the prediction, and its probabilities. Parquet and
-// Arrow have the columns of csv.
+// Arrow have the columns of csv. A row without a prediction keeps its line and its names; its other cells are empty, or null.
 import { isFloat64Array } from '../../base/built-ins.ts';
 import { roundToDigits } from '../../base/decimal.ts';
 import {
@@ -34,6 +34,7 @@ import {
   toTypedRows,
   type Column,
   type OnePrediction,
+  type OutputRows,
   type Source,
 } from './prediction-columns.ts';
 import { renameKept, type CellStyle } from './kept-cells.ts';
@@ -97,18 +98,22 @@ function listIds(
   style: CellStyle,
 ): readonly Column[] {
   if (names === undefined) return [];
-  if ('kept' in names) {
-    const { columns, first } = names.kept;
-    return columns.map((column) =>
-      toKeptColumn({ ...column, name: renameKept(column.name, taken) }, first, style),
-    );
-  }
-  return names.columns.map((name, i) =>
-    toColumn({
-      name: taken.includes(name) ? `${name}_id` : name,
-      of: (row) => names.readCells(row)[i]!,
-    }),
-  );
+  const columns =
+    'kept' in names
+      ? names.kept.columns.map((column) =>
+          toKeptColumn(
+            { ...column, name: renameKept(column.name, taken) },
+            names.kept.first,
+            style,
+          ),
+        )
+      : names.columns.map((name, i) =>
+          toColumn({
+            name: taken.includes(name) ? `${name}_id` : name,
+            of: (row) => names.readCells(row)[i]!,
+          }),
+        );
+  return columns.map((column) => ({ ...column, isInput: true }));
 }
 
 function prependIds(
@@ -266,10 +271,14 @@ function countTaskRows(fields: readonly Field[]): number {
 
 type TaskFormat = Omit<PredictionFormat, 'probabilities'> & { readonly rowsPerTask?: number };
 
+/** What stands for a prediction that a row lacks, with the text before it. Spaces alone leave an empty line. */
+const formatBlank = (before: string, escape: Escape): string =>
+  escape === 'json' ? `${before}null` : before.replace(/^ $/, '');
+
 /** Tasks whose texts, in order, are the output. They hold copies of their cells. */
 function* listLayoutTasks(
   { header, line }: Layout,
-  range: Range,
+  range: OutputRows,
   format: TaskFormat,
 ): Generator<FormatTask> {
   // A single empty cell is quoted, because most readers skip an empty line.
@@ -283,12 +292,15 @@ function* listLayoutTasks(
       text += part;
       continue;
     }
-    const { name, typed: _, read, ...cell } = part;
+    const { name, typed: _, isInput, read, ...cell } = part;
     format.watch?.(name);
     if (!readers.includes(read)) readers.push(read);
-    fields.push({ ...cell, before: text, source: readers.indexOf(read) });
+    const blank = range.blanks && !isInput && { ifBlank: formatBlank(text, cell.escape) };
+    fields.push({ ...cell, ...blank, before: text, source: readers.indexOf(read) });
     text = '';
   }
+  const blanks = range.blanks && { blanks: readers.length };
+  if (blanks) readers.push((first, last) => range.blanks!.slice(first, last));
   const { rowsPerTask = countTaskRows(fields), watch } = format;
   for (let { first } = range; first < range.last; first += rowsPerTask) {
     const last = Math.min(range.last, first + rowsPerTask);
@@ -298,7 +310,7 @@ function* listLayoutTasks(
       last - first,
       limits.formatTaskBytes,
     )) {
-      const task = { rows, sources, fields, after: text, ifEmpty };
+      const task = { rows, sources, fields, after: text, ifEmpty, ...blanks };
       if (watch) watchTask(task, watch);
       yield task;
     }
@@ -307,12 +319,12 @@ function* listLayoutTasks(
 
 export const listFormatTasks = (
   predictions: Predictions,
-  format: PredictionFormat & TaskFormat,
+  format: PredictionFormat & TaskFormat & Pick<OutputRows, 'blanks'>,
   names?: LeadingColumns,
 ): Generator<FormatTask> =>
   listLayoutTasks(
     layOut(predictions, format, names),
-    selectRows(countPredictions(predictions), names),
+    { ...selectRows(countPredictions(predictions), names), blanks: format.blanks },
     format,
   );
 
@@ -327,19 +339,19 @@ export function* formatPredictions(
   }
 }
 
-type PredictionBatch = {
+type PredictionBatch = Pick<OutputRows, 'blanks'> & {
   readonly predictions: Predictions;
   readonly names: LeadingColumns | undefined;
 };
 
 export const layOutPredictions = (format: PredictionFormat): RowLayout<PredictionBatch> => ({
-  toText: ({ predictions, names }, isFirst) =>
-    listFormatTasks(predictions, { ...format, follows: !isFirst }, names),
-  toColumns: ({ predictions, names }) =>
-    toTypedRows(
-      listTableColumns(predictions, names, { escape: 'none' }),
-      selectRows(countPredictions(predictions), names),
-    ),
+  toText: ({ predictions, names, blanks }, isFirst) =>
+    listFormatTasks(predictions, { ...format, blanks, follows: !isFirst }, names),
+  toColumns: ({ predictions, names, blanks }) =>
+    toTypedRows(listTableColumns(predictions, names, { escape: 'none' }), {
+      ...selectRows(countPredictions(predictions), names),
+      blanks,
+    }),
 });
 
 type ColumnBatch = {

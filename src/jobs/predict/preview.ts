@@ -4,7 +4,7 @@ import { formatShare } from '../../models/metrics/format.ts';
 import { isTotalName } from '../../data/tidy/total-names.ts';
 import type { TrainedModel } from '../../models/core/model.ts';
 import type { ClassPredictions, Predictions } from '../../models/core/predict/predictions.ts';
-import { countPredictions, listColumns, readCell } from './prediction-columns.ts';
+import { countPredictions, listColumns, readCell, type OutputRows } from './prediction-columns.ts';
 import { formatPredictions, type RowNames } from './predictions.ts';
 
 export type Preview = {
@@ -76,8 +76,12 @@ export function createPreviewCollector(maxRows: number, { facts }: Pick<TrainedM
   let top: { readonly probability: number; readonly cells: readonly string[] }[] = [];
   let header: Omit<Preview, 'rows'> = { columns: [] };
   return {
-    /** `first`: index of the first row of this batch. */
-    add(predictions: Predictions, names: RowNames | undefined, first: number): void {
+    /** `first`: index of the first row of this batch. `blanks`: see `OutputRows`. */
+    add(
+      predictions: Predictions,
+      names: RowNames | undefined,
+      { first, blanks }: Omit<OutputRows, 'last'>,
+    ): void {
       const {
         rows,
         columns,
@@ -87,6 +91,7 @@ export function createPreviewCollector(maxRows: number, { facts }: Pick<TrainedM
       } = createPreviewSource(predictions, maxRows, label);
       header = { columns: [...(names?.columns ?? ['row']), ...columns], ...(by && { by }) };
       for (let row = 0; row < rows; row++) {
+        if (blanks?.[row] === 1) continue;
         const rowProbability = probability(row);
         if (top.length === maxRows && rowProbability <= lastItem(top).probability) continue;
         const named = names?.readCells(row) ?? [String(first + row + 1)];

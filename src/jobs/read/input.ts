@@ -96,6 +96,7 @@ export type ReadContext = Pick<
   | 'keepsColumns'
   | 'template'
   | 'dropsFooter'
+  | 'keepsInvalidRows'
   | 'coded'
   | 'manyCategories'
   | 'hasRatingIds'

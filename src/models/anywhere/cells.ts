@@ -43,22 +43,27 @@ export function readCell(row: Row, name: string, rowName: string, context: CellC
   throw invalidCellError(`${rowName}.${name}`, cell);
 }
 
-/** A list that is too short lacks a column, which its reader reports. @throws ERR_DATA for a longer one, and for a gap */
+/** @throws ERR_DATA for a list that is too long. Unless it may have gaps, also for a short one, a gap, or another value. */
 export function checkList(row: Row, list: FixedList, context: LookupContext): void {
   const [{ name, length, gaps = 'any' }, { vectors, convert = toCell }] = [list, context];
   const value = lookUpColumn(row, name, context);
   const items = value === null || value === '' ? [] : isList(value) ? value : expandVector(value);
-  if (items === undefined) return;
-  if (typeof value === 'string' && value) vectors?.set(value, items as unknown[]);
-  let found =
-    items.length > length ? `${items.length}` : !items.length && gaps === 'none' && 'null';
-  for (let j = 0; j < items.length && !found && gaps !== 'any'; j++) {
+  const refuse = (found: string | number) => {
+    throw new SystemError('ERR_DATA', `row.${name} ${describeList(list)}, got ${found}`);
+  };
+  if (items && typeof value === 'string' && value) vectors?.set(value, items as unknown[]);
+  if (items && items.length > length) refuse(items.length);
+  if (gaps === 'any') return;
+  if (items === undefined)
+    return isCell(value) && value !== undefined ? refuse(formatExcerpt(value)) : undefined;
+  if (items.length === 0) return gaps === 'none' ? refuse('null') : undefined;
+  if (items.length < length) refuse(items.length);
+  for (let j = 0; j < length; j++) {
     if (Number.isFinite(items[j])) continue;
     const item = convert(items[j]);
     if (!Number.isFinite(Number(String(item) || NaN)))
-      found = `${formatExcerpt(item)} at position ${j}`;
+      refuse(`${formatExcerpt(item)} at position ${j}`);
   }
-  if (found) throw new SystemError('ERR_DATA', `row.${name} ${describeList(list)}, got ${found}`);
 }
 
 /**

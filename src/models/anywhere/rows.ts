@@ -12,6 +12,7 @@ import { isMissing } from '../../data/missing.ts';
 import { formatPlainCell, type Cell } from '../../data/convert/tables/cells.ts';
 import { listCodeSpellings } from '../../data/table/codes.ts';
 import {
+  mayBeAbsent,
   sourceColumnName,
   getDecimalSeparator,
   getImputedValue,
@@ -26,7 +27,7 @@ import { checkList, readCell, matchColumnNames, type Row } from './cells.ts';
 import { isMostlyZero, sortColumns, type EncodedRow } from '../core/predict/sparse-row.ts';
 import { createWordEncoder } from './words.ts';
 import { subtractOffset } from '../../data/cells/numbers.ts';
-import { foldName } from '../../base/column-names.ts';
+import { findRespelledKey } from '../../data/cells/records.ts';
 import {
   describeReadable,
   isKnownMissing,
@@ -184,10 +185,9 @@ export function createRowEncoder(
       const name = names[i]!;
       let cell = readCell(row, name, 'row', { vectors, convert, feature: features[i]! });
       if (cell === undefined) {
-        // Fall back to a key that differs only in case and spaces, as the file readers do.
-        const matches = Object.keys(row).filter((other) => foldName(other) === foldName(name));
-        if (matches.length === 1) cell = readCell(row, matches[0]!, 'row', { convert });
-        else if (!(features[i]!.aside ?? features[i]!.ragged)) {
+        const key = findRespelledKey(row, name);
+        if (key !== undefined) cell = readCell(row, key, 'row', { convert });
+        else if (!mayBeAbsent(features[i]!)) {
           const rule = `the row must have "${name}" (use null for a missing value)`;
           throw configError(rule, Object.keys(row).slice(0, 20).join());
         }

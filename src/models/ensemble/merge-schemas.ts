@@ -67,6 +67,7 @@ function mergeFeature(uses: readonly MemberFeature[]): FeatureColumn {
     to: 0,
     ...(all.every(({ aside }) => aside) && { aside: all[0]!.aside! }),
     ...(all.some(({ ragged }) => ragged) && { ragged: true as const }),
+    ...(all.some(({ optional }) => optional) && { optional: true as const }),
   };
   if (hasCategories(all[0]!)) {
     const lists = all.flatMap((feature) => ('categories' in feature ? [feature.categories] : []));

@@ -277,7 +277,7 @@ test('margins that do not match the classes are errors', async () => {
       [() => byList.predictOne(X[0]!, { baseMargin: 0 }), /3 numbers/],
       [
         () => byName.predict([{ ...rows[0], q: null }]),
-        /ERR_DATA.*row 1 needs a number in the column "q"/,
+        /ERR_DATA rows\[0\]: column "q" needs a number/,
       ],
       [() => byName.predict(rows, { baseMargin: names.toReversed() }), /"p,q,r"/],
       [

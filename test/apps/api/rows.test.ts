@@ -152,7 +152,10 @@ test('a model given the wrong kind of input reports the kind it expects', async 
     /^ERR_CONFIG the model was trained on a numeric matrix: X must be rows of 2 numbers, got objects$/,
   );
   const ofRows = await new LogisticRegression(options).fit(rows, 'rich');
-  assert.match(await captureRefusal(() => ofRows.predict([{ age: 3 }])), /^ERR_DATA rows: .*city/);
+  assert.match(
+    await captureRefusal(() => ofRows.predict([{ age: 3 }])),
+    /^ERR_DATA rows\[0\] must have .*city/,
+  );
 });
 
 test.after(close);

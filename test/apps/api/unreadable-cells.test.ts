@@ -90,7 +90,7 @@ test('every kind of model refuses an unreadable cell, and names its place and va
       ];
       assert.match(many, new RegExp(`^ERR_DATA rows\\[2\\]: column "${name}" must be`));
       assert.match(one, new RegExp(`^ERR_DATA row.${name} must be`));
-      assert.ok(many.endsWith(`"${cell}"`) && one.endsWith(`"${cell}"`), `${many} ${one}`);
+      assert.ok(many.includes(`"${cell}"\n`) && one.endsWith(`"${cell}"`), `${many} ${one}`);
     }
     for (const cell of [null, '', 'NA', 'None', '#DIV/0!']) {
       const row = Object.fromEntries(Object.keys(unreadable).map((name) => [name, cell]));

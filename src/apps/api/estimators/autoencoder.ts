@@ -24,6 +24,8 @@ import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedData, CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { metadataKeys } from '../inputs/roles.ts';
+import type { WithNulls } from '../options/predict-options.ts';
+import { handleInvalidKeys } from '../options/handle-invalid.ts';
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): Steps<number[][]> {
@@ -50,13 +52,22 @@ export class AutoencoderModel {
     this.#predictor = new Predictor(this, fitted, options, kind);
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  transform<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    options: WithNulls<AbortOptions>,
+  ): Promise<(number[] | null)[]>;
   /** Encodes every row as its latent vector. @throws ERR_CONFIG when X lacks columns. */
   transform<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     options?: AbortOptions,
   ): Promise<number[][]>;
-  transform<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<number[][]> {
+  transform<R extends AnyRow>(
+    X: Data<R>,
+    options: AbortOptions | WithNulls<AbortOptions> = {},
+  ): Promise<(number[] | null)[]> {
     return this.#predictor.predict(X, options);
   }
 
@@ -91,7 +102,11 @@ export class AutoencoderModel {
 
 export interface AutoencoderModel extends FittedModel {}
 addFittedMembers(AutoencoderModel);
-declareCalls(AutoencoderModel, { transform: {}, inverseTransform: {}, score: metadataKeys });
+declareCalls(AutoencoderModel, {
+  transform: handleInvalidKeys,
+  inverseTransform: {},
+  score: metadataKeys,
+});
 
 /**
  * A neural network that encodes each row as a short latent vector, from which it reconstructs the row. Use it for

@@ -13,7 +13,7 @@ import type { RowChecks } from '../fitted/strict.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
-import type { PredictOptions } from '../options/predict-options.ts';
+import type { AnyPredictOptions, WithNulls, PredictOptions } from '../options/predict-options.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
@@ -68,13 +68,22 @@ export class DBSCANModel {
     return this.#predictor.fitted.facts['nClusters'] as number;
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithNulls,
+  ): Promise<(number | null)[]>;
   /** For every row, the cluster of the nearest core point within `eps`, or −1. */
   predict<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     checks?: PredictOptions,
   ): Promise<number[]>;
-  predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+  predict<R extends AnyRow>(
+    X: Data<R>,
+    checks: AnyPredictOptions = {},
+  ): Promise<(number | null)[]> {
     return this.#predictor.predict(X, checks);
   }
 

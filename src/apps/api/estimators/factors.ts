@@ -39,12 +39,13 @@ import type { NaturalSettings } from '../options/option-values.ts';
 import { fitAndApply } from './fit-and-apply.ts';
 import { countIterations, throwMissingMember } from '../fitted/attributes.ts';
 import { addOffsets } from '../../../data/offsets/saved.ts';
-import type { PredictOptions } from '../options/predict-options.ts';
+import type { WithNulls, PredictOptions } from '../options/predict-options.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
 import type { CheckedData, CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import { handleInvalidKeys } from '../options/handle-invalid.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 
 /** Options of `MetricLearning`. */
@@ -198,13 +199,22 @@ export class FactorModel {
     return this.#predictor.columns;
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  transform<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    options: WithNulls<AbortOptions>,
+  ): Promise<(Float32Array | null)[]>;
   /** Encodes each row as one number per factor. @throws ERR_CONFIG when X lacks columns */
   transform<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     options?: AbortOptions,
   ): Promise<Float32Array[]>;
-  transform<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<Float32Array[]> {
+  transform<R extends AnyRow>(
+    X: Data<R>,
+    options: AbortOptions | WithNulls<AbortOptions> = {},
+  ): Promise<(Float32Array | null)[]> {
     return this.#predictor.predict(X, options);
   }
 
@@ -256,7 +266,7 @@ export interface FactorModel extends FittedModel {}
 addFittedMembers(FactorModel);
 declareNoOptions(FactorModel, ['transformOne']);
 declareCalls(FactorModel, {
-  transform: {},
+  transform: handleInvalidKeys,
   score: metadataKeys,
   scoreSamples: true,
   inverseTransform: true,

@@ -32,7 +32,7 @@ import type { AnyRow, Data } from '../inputs/rows.ts';
 import type { Explanation } from '../../../models/explain/explanation.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
-import type { PredictOptions } from '../options/predict-options.ts';
+import type { AnyPredictOptions, WithNulls, PredictOptions } from '../options/predict-options.ts';
 import { rejectUnknownOptions } from '../options/resolve-options.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { Clusterer } from './estimator-types.ts';
@@ -87,36 +87,63 @@ export class GaussianMixtureModel {
     this.#predictor = new Predictor(this, fitted, options, { labels: 'none', read });
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithNulls,
+  ): Promise<(number | null)[]>;
   /** The likeliest component of every row, from 0. */
   predict<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     checks?: PredictOptions,
   ): Promise<number[]>;
-  predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+  predict<R extends AnyRow>(
+    X: Data<R>,
+    checks: AnyPredictOptions = {},
+  ): Promise<(number | null)[]> {
     return this.#predictor.predict(X, checks);
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  predictProba<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithNulls,
+  ): Promise<(number[] | null)[]>;
   /** For every row, the probability of each component. */
   predictProba<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     checks?: PredictOptions,
   ): Promise<number[][]>;
-  predictProba<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[][]> {
+  predictProba<R extends AnyRow>(
+    X: Data<R>,
+    checks: AnyPredictOptions = {},
+  ): Promise<(number[] | null)[]> {
     const read = createReader(({ probabilities, classes: { length } }, row) =>
       copyFloats(probabilities!, row * length, length),
     );
     return this.#predictor.predictWith(X, { probabilities: true, checks }, read);
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  scoreSamples<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithNulls,
+  ): Promise<(number | null)[]>;
   /** The log density of every row. The lower, the more unusual the row. */
   scoreSamples<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     checks?: PredictOptions,
   ): Promise<number[]>;
-  scoreSamples<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+  scoreSamples<R extends AnyRow>(
+    X: Data<R>,
+    checks: AnyPredictOptions = {},
+  ): Promise<(number | null)[]> {
     const read = createReader(({ beside }, row) => Number(beside![0]!.of(row)));
     return this.#predictor.predictWith(X, { probabilities: false, checks }, read);
   }

@@ -23,12 +23,13 @@ import type { AnyRow, Data } from '../inputs/rows.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
-import type { PredictOptions } from '../options/predict-options.ts';
+import type { AnyPredictOptions, WithNulls, PredictOptions } from '../options/predict-options.ts';
 import { rejectUnknownOptions } from '../options/resolve-options.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { trainingLabels } from './fit-and-apply.ts';
+import { refuseNulls } from '../options/handle-invalid.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { metadataKeys } from '../inputs/roles.ts';
 
@@ -132,13 +133,22 @@ export class HDBSCANModel {
     return cutTree(tree, rangeFactor * cutDistance, minClusterSize);
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithNulls,
+  ): Promise<(number | null)[]>;
   /** For every row, the cluster that it would join if the hierarchy stayed as it is, or −1. */
   predict<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     checks?: PredictOptions,
   ): Promise<number[]>;
-  predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+  predict<R extends AnyRow>(
+    X: Data<R>,
+    checks: AnyPredictOptions = {},
+  ): Promise<(number | null)[]> {
     return this.#predictor.predict(X, checks);
   }
 
@@ -147,6 +157,7 @@ export class HDBSCANModel {
     X: Data<R>,
     checks: PredictOptions = {},
   ): Promise<{ readonly labels: number[]; readonly probabilities: number[] }> {
+    refuseNulls('approximatePredict', checks);
     const call = { probabilities: false, checks };
     const found = await this.#predictor.predictWith(X, call, readMemberships);
     const [labels, probabilities]: [number[], number[]] = [[], []];

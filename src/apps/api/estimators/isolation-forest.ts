@@ -12,7 +12,7 @@ import { Predictor } from '../fitted/predictor.ts';
 import type { RowChecks } from '../fitted/strict.ts';
 import type { AnyData, AnyRow, Data, InferredData } from '../inputs/rows.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
-import type { PredictOptions } from '../options/predict-options.ts';
+import type { AnyPredictOptions, WithNulls, PredictOptions } from '../options/predict-options.ts';
 import type { BuiltInEstimator } from './estimator-class.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
@@ -74,37 +74,64 @@ export class IsolationForestModel {
     this.#predictor = new Predictor(this, fitted, options, { labels: 'none', read });
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithNulls,
+  ): Promise<(number | null)[]>;
   /** −1 for each anomaly, and 1 for each other row. @throws ERR_CONFIG when X lacks columns */
   predict<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     checks?: PredictOptions,
   ): Promise<number[]>;
-  predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+  predict<R extends AnyRow>(
+    X: Data<R>,
+    checks: AnyPredictOptions = {},
+  ): Promise<(number | null)[]> {
     return this.#predictor.predict(X, checks);
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  scoreSamples<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithNulls,
+  ): Promise<(number | null)[]>;
   /** The negative anomaly score of every row, from −1 to 0. The lower, the more abnormal. */
   scoreSamples<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     checks?: PredictOptions,
   ): Promise<number[]>;
-  scoreSamples<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+  scoreSamples<R extends AnyRow>(
+    X: Data<R>,
+    checks: AnyPredictOptions = {},
+  ): Promise<(number | null)[]> {
     return this.#subtractScores(X, checks, 0);
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  decisionFunction<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithNulls,
+  ): Promise<(number | null)[]>;
   /** `scoreSamples` minus `offset`: negative for anomalies. */
   decisionFunction<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     checks?: PredictOptions,
   ): Promise<number[]>;
-  decisionFunction<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+  decisionFunction<R extends AnyRow>(
+    X: Data<R>,
+    checks: AnyPredictOptions = {},
+  ): Promise<(number | null)[]> {
     return this.#subtractScores(X, checks, -this.offset);
   }
 
-  #subtractScores(X: AnyData, checks: PredictOptions, from: number): Promise<number[]> {
+  #subtractScores(X: AnyData, checks: AnyPredictOptions, from: number): Promise<number[]> {
     const read = createReader((_, score) => from - score);
     return this.#predictor.predictWith(X, { probabilities: false, checks }, read);
   }

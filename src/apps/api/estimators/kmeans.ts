@@ -27,6 +27,8 @@ import { mapInSteps } from '../../../base/steps.ts';
 import type { CheckedData, CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { metadataKeys } from '../inputs/roles.ts';
+import type { WithNulls } from '../options/predict-options.ts';
+import { handleInvalidKeys } from '../options/handle-invalid.ts';
 
 /** Options of `KMeans`. */
 export type KMeansOptions = CommonOptions & NaturalSettings<typeof kmeans> & FixedOptions<'kmeans'>;
@@ -69,13 +71,22 @@ export class KMeansModel {
     return this.#predictor.columns;
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    options: WithNulls<AbortOptions>,
+  ): Promise<(number | null)[]>;
   /** The cluster of every row, from 0. @throws ERR_CONFIG when X lacks columns. */
   predict<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     options?: AbortOptions,
   ): Promise<number[]>;
-  predict<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<number[]> {
+  predict<R extends AnyRow>(
+    X: Data<R>,
+    options: AbortOptions | WithNulls<AbortOptions> = {},
+  ): Promise<(number | null)[]> {
     return this.#predictor.predict(X, options);
   }
 
@@ -88,13 +99,22 @@ export class KMeansModel {
     return Number(this.#predictor.prepareRowModel(row, {}).predict(row));
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  transform<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    options: WithNulls<AbortOptions>,
+  ): Promise<(number[] | null)[]>;
   /** The distance of every row to each center; between standardized rows if the model standardizes. */
   transform<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     options?: AbortOptions,
   ): Promise<number[][]>;
-  transform<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<number[][]> {
+  transform<R extends AnyRow>(
+    X: Data<R>,
+    options: AbortOptions | WithNulls<AbortOptions> = {},
+  ): Promise<(number[] | null)[]> {
     return this.#predictor.mapRows(X, options, createDistanceScorer(this.#predictor.fitted));
   }
 
@@ -139,7 +159,12 @@ export class KMeansModel {
 export interface KMeansModel extends FittedModel {}
 addFittedMembers(KMeansModel);
 declareNoOptions(KMeansModel, ['predictOne']);
-declareCalls(KMeansModel, { predict: {}, transform: {}, score: metadataKeys, explain: true });
+declareCalls(KMeansModel, {
+  predict: handleInvalidKeys,
+  transform: handleInvalidKeys,
+  score: metadataKeys,
+  explain: true,
+});
 
 /**
  * k-means clustering: assigns each row to the nearest of `nClusters` centers. Use it to divide rows into compact groups

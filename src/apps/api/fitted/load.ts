@@ -38,7 +38,7 @@ import { MultiOutputModel } from './multi-output-model.ts';
 import { isPlainModel, isVectorIndex } from '../../../models/store/library-models.ts';
 import type { RowChecks } from './strict.ts';
 import { TargetsModel, type TargetModel } from './targets-model.ts';
-import type { PredictOptions } from '../options/predict-options.ts';
+import type { WithNulls, PredictOptions } from '../options/predict-options.ts';
 import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import type { FittedOn } from './row-types.ts';
@@ -63,6 +63,7 @@ type SupervisedModel = (ClassificationModel<AnyLabel> | RegressionModel) &
     'classes' | 'predictProba' | 'predictLogProba' | 'predictProbaOne' | 'decisionFunction'
   > & {
     predict<R extends AnyRow>(X: Data<R>, checks?: PredictOptions): Promise<AnyLabel[]>;
+    predict<R extends AnyRow>(X: Data<R>, checks: WithNulls): Promise<(AnyLabel | null)[]>;
     predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<PredictionInterval[]>;
     predict<R extends AnyRow>(X: Data<R>, checks: WithQuantiles): Promise<number[][]>;
     predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, AnyLabel>;

@@ -73,9 +73,11 @@ import { withScoringValues } from '../inputs/row-list.ts';
 import { dropRowIndex, resolveOptions } from '../options/resolve-options.ts';
 import {
   predictOptionKeys,
+  type AnyPredictOptions,
   type PredictOneOptions,
   type PredictOptions,
 } from '../options/predict-options.ts';
+import { reportInvalid } from '../options/handle-invalid.ts';
 import { limits } from '../../../base/limits.ts';
 import { checkResultSize } from './result-size.ts';
 import { isLinear } from './attributes.ts';
@@ -176,13 +178,16 @@ export class Predictor<P> {
   }
 
   /** @throws ERR_CONFIG when X lacks columns. */
-  predict(X: InputData['X'], checks: PredictOptions = {}): Promise<P[]> {
+  predict(X: InputData['X'], checks: AnyPredictOptions = {}): Promise<P[]> {
     return this.predictWith(X, { probabilities: false, checks }, this.#spec.read);
   }
 
   predictWith<T>(
     X: InputData['X'],
-    { probabilities, checks }: { readonly probabilities: boolean; readonly checks: PredictOptions },
+    {
+      probabilities,
+      checks,
+    }: { readonly probabilities: boolean; readonly checks: AnyPredictOptions },
     read: PredictionReader<T>,
   ): Promise<T[]> {
     return this.mapParts(X, checks, async (session, trained, part) =>
@@ -196,7 +201,7 @@ export class Predictor<P> {
   /** Applies `compute` to every encoded row, in the caller's thread. It needs no base margins. */
   mapRows<T>(
     X: InputData['X'],
-    checks: PredictOptions,
+    checks: AnyPredictOptions,
     compute: (row: SampleRow) => T,
   ): Promise<T[]> {
     return this.#mapRows(X, checks, compute, undefined);
@@ -205,7 +210,7 @@ export class Predictor<P> {
   /** Like `mapRows`, for raw scores: `compute` also gets the row's base margins, if the model has any. */
   mapRowsWithMargins<T>(
     X: InputData['X'],
-    checks: PredictOptions,
+    checks: AnyPredictOptions,
     compute: RowFunction<T>,
   ): Promise<T[]> {
     const { baseMargin = checks?.exposure ? {} : undefined } = this.fitted.facts;
@@ -214,7 +219,7 @@ export class Predictor<P> {
 
   #mapRows<T>(
     X: InputData['X'],
-    checks: PredictOptions,
+    checks: AnyPredictOptions,
     compute: RowFunction<T>,
     baseMargin: BaseMargin | undefined,
   ): Promise<T[]> {
@@ -240,14 +245,16 @@ export class Predictor<P> {
     });
   }
 
-  /** Calls `compute` on a host for each part of the rows, and joins the results. */
+  /** Calls `compute` on a host for each part of the rows, and joins the results. With `handleInvalid: 'null'`, some may be null. */
   async mapParts<T>(
     X: InputData['X'],
-    checks: PredictOptions,
+    checks: AnyPredictOptions,
     compute: (session: Session, trained: TrainedModel, part: Samples) => Promise<T[]>,
   ): Promise<T[]> {
     this.#checkOptions(checks);
+    const handleInvalid = checks.handleInvalid ?? 'error';
     const inputOptions = {
+      handleInvalid,
       copy: checks.copy,
       signal: checks.signal,
       check: createRowCheck(this.fitted, checks),
@@ -255,13 +262,17 @@ export class Predictor<P> {
       command: 'predict' as const,
     };
     const predictParts = async (session: Session, trained: TrainedModel, data: Samples) => {
+      const { invalidRows } = data;
+      if (invalidRows) reportInvalid(invalidRows, data.rows, handleInvalid);
       const parts: T[][] = [];
       // Parts bound the memory of the predictions, the time for copying them, and the rows that are read from disk.
       for (const [, part] of iterateParts(session.host, data, undefined, limits.firstPartRows)) {
         if (parts.length === 1) checkResultSize(parts[0]![0], data.rows);
         parts.push(await compute(session, trained, part));
       }
-      return parts.length === 1 ? parts[0]! : concatLists(parts);
+      const results = parts.length === 1 ? parts[0]! : concatLists(parts);
+      for (const row of invalidRows?.rows ?? []) results[row] = null as T;
+      return results;
     };
     return this.#withInput(
       { X, values: findOffsets(X, this.fitted, checks) },
@@ -492,7 +503,7 @@ export class Predictor<P> {
       signal,
       ...inputOptions
     }: AbortOptions &
-      Pick<InputOptions, 'compared' | 'keepsLabels' | 'check' | 'group'> & {
+      Pick<InputOptions, 'compared' | 'keepsLabels' | 'check' | 'group' | 'handleInvalid'> & {
         readonly ifEmpty?: T;
         readonly command?: Command;
         readonly copy?: boolean | undefined;

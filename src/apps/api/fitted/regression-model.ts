@@ -23,6 +23,8 @@ import {
   type OptionKeys,
 } from '../options/resolve-options.ts';
 import {
+  type AnyPredictOptions,
+  type WithNulls,
   predictOptionKeys,
   type PredictOneOptions,
   type PredictOptions,
@@ -170,6 +172,18 @@ export class RegressionModel {
     X: CheckedData<R, Columns>,
     checks: WithQuantiles,
   ): Promise<number[][]>;
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null in place of its interval. */
+  predict<R extends AnyRow>(
+    X: Data<R>,
+    checks: WithNulls<WithInterval>,
+  ): Promise<(PredictionInterval | null)[]>;
+  /** The same for quantiles. */
+  predict<R extends AnyRow>(
+    X: Data<R>,
+    checks: WithNulls<WithQuantiles>,
+  ): Promise<(number[] | null)[]>;
+  /** The same for point predictions. */
+  predict<R extends AnyRow>(X: Data<R>, checks: WithNulls): Promise<(number | null)[]>;
   /** Without `interval`, returns one point prediction per row. */
   predict<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
@@ -178,15 +192,15 @@ export class RegressionModel {
   ): Promise<number[]>;
   predict<R extends AnyRow>(
     X: Data<R>,
-    checks: PredictOptions & Views = {},
-  ): Promise<number[] | number[][] | PredictionInterval[]> {
+    checks: AnyPredictOptions & Views = {},
+  ): Promise<(number | number[] | PredictionInterval | null)[]> {
     if (checks.interval === true)
       return this.#predictor.predictWith(X, { probabilities: false, checks }, copyIntervals);
     if (checks.quantiles === true) return this.#predictQuantiles(X, checks);
     return this.#predictor.predict(X, checks);
   }
 
-  async #predictQuantiles(X: AnyData, checks: PredictOptions): Promise<number[][]> {
+  async #predictQuantiles(X: AnyData, checks: AnyPredictOptions): Promise<number[][]> {
     listQuantileLevels(this.#predictor.fitted);
     return this.#predictor.predictWith(X, { probabilities: false, checks }, copyQuantiles);
   }

@@ -1,6 +1,7 @@
 // Input validation for services: a JSON Schema of a model's rows.
 import { configError } from '../../../base/errors.ts';
 import {
+  mayBeAbsent,
   nameByPosition,
   sourceColumnName,
   uniqueBySourceColumn,
@@ -106,7 +107,9 @@ export function jsonSchemaOf(model: object, ...extra: unknown[]): JsonSchema {
   const columns = uniqueBySourceColumn(nameByPosition(schema).features).filter(
     ({ aside }) => aside !== true,
   );
-  const names = columns.map(sourceColumnName);
+  const names = columns
+    .filter((column) => column.aside ?? !mayBeAbsent(column))
+    .map(sourceColumnName);
   const nestedNames = names.filter((name) => name.includes('.'));
   return {
     type: 'object',

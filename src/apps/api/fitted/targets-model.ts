@@ -21,7 +21,7 @@ import type { RowChecks } from './strict.ts';
 import { createTargetsPredictor } from './targets-predictor.ts';
 import { awaitAllSettled } from '../../../base/lists.ts';
 import type { InputData } from '../inputs/input-types.ts';
-import type { PredictOptions } from '../options/predict-options.ts';
+import type { AnyPredictOptions, WithNulls, PredictOptions } from '../options/predict-options.ts';
 import { captureData } from '../inputs/capture-input.ts';
 import { predictionOptions, type FitOptions } from '../estimators/estimator.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
@@ -83,13 +83,23 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     throw configError(`target must be one of ${this.targets.join(', ')}`, target);
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  predict<R extends AnyRow>(
+    X: Data<R>,
+    checks: WithNulls,
+  ): Promise<(PredictedTargets<Name, Model> | null)[]>;
   /** The predictions for every row. @throws ERR_CONFIG when X lacks columns */
+  predict<R extends AnyRow>(
+    X: Data<R>,
+    checks?: PredictOptions,
+  ): Promise<PredictedTargets<Name, Model>[]>;
   async predict<R extends AnyRow>(
     X: Data<R>,
-    checks: PredictOptions = {},
-  ): Promise<PredictedTargets<Name, Model>[]> {
+    checks: AnyPredictOptions = {},
+  ): Promise<(PredictedTargets<Name, Model> | null)[]> {
     const predictions = await this.#predictor.predict(X, checks);
     const readRow = (row: number) =>
+      predictions[row] &&
       Object.fromEntries(this.targets.map((name, t) => [name, predictions[row]![t]]));
     const rows = mapInSteps(predictions.length, 4 * cellCost * this.targets.length, readRow);
     return (await runCooperatively(rows, checks.signal)) as PredictedTargets<Name, Model>[];

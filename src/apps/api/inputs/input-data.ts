@@ -131,13 +131,13 @@ async function openTable(
   input: InputData,
   given: InputOptions,
 ): Promise<OpenInput | undefined> {
-  const collecting = collectInput(call, captureInput(input, call.options), given);
+  const options = { ...given, isSplitPart: isSplitPart(input.X) };
+  const collecting = collectInput(call, captureInput(input, call.options), options);
   const closable = collecting.catch(() => undefined);
   exits.defer(async () => (await closable)?.close());
   // A list takes its place in the queue at once. A stream must not hold threads while it waits: it may need them.
   if (!Array.isArray(input.X) && (await collecting).rows === 0 && call.ifEmpty !== undefined)
     return undefined;
-  const options = { ...given, isSplitPart: isSplitPart(input.X) };
   const session = await takeSession(exits, call.job, call.options);
   // The threads start while the rows are read.
   session.host.wake(countEarlyWorkers(call.job === 'fit' ? estimateTableEntries(input.X) : 0));

@@ -24,6 +24,8 @@ export type InputOptions = RowsOptions & {
   readonly time?: string | undefined;
   /** An additional check of each row. */
   readonly check?: CollectOptions['check'];
+  /** For a prediction that has this option. */
+  readonly handleInvalid?: CollectOptions['handleInvalid'];
   /** With `like`: the label column, if it need not be the model's. */
   readonly label?: string;
   /** Read the label column if the rows have it, although rows without a label are kept. */

@@ -1,7 +1,12 @@
 // Loads a table in any form into a host: it is collected as typed batches, which the readers of files then load.
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { isForTraining, type SamplesOptions } from '../../../data/load/sample-options.ts';
+import { mergeInvalidRows, type RefusedRows } from '../../../base/invalid-rows.ts';
+import {
+  isForTraining,
+  type LoadedSamples,
+  type SamplesOptions,
+} from '../../../data/load/sample-options.ts';
 import { importSpillRules } from '../../../jobs/read/input.ts';
 import type { Session } from '../../../models/core/model.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
@@ -74,6 +79,7 @@ export async function collectInput(
     isNumbered: hasRowValues(values) || options.numbersRows === true,
     hasClasses: labels === 'class' && isForTraining(options),
     check,
+    handleInvalid: options.handleInvalid,
     checkRows: job === 'fit' ? checkRowLimit : undefined,
     store: isStream(X) ? await chooseStore(fit) : {},
     signal: fit.signal,
@@ -109,11 +115,16 @@ function flagZeroWeights({ weights }: RowValues): SharedArrayBuffer | undefined 
   return flags.buffer;
 }
 
+function addRefusedRows(read: LoadedSamples, refused: RefusedRows): LoadedSamples {
+  const invalidRows = mergeInvalidRows([refused, read.invalidRows]);
+  return invalidRows ? { ...read, invalidRows } : read;
+}
+
 /** Loads a collected table into the session's host. @throws ERR_CONFIG, ERR_DATA */
 export async function loadCollected(
   session: Session,
-  { rows, table, labels, values = {}, isNumbered }: CollectedTable,
-  { check: _check, createSpillPolicy, time, numbersRows, ...options }: InputOptions,
+  { rows, table, labels, values = {}, isNumbered, refused }: CollectedTable,
+  { check: _check, createSpillPolicy, time, numbersRows, handleInvalid, ...options }: InputOptions,
 ): Promise<LoadedInput> {
   if (rows === 0) {
     const hint = 'an iterator, a stream or a cursor can be read only once';
@@ -125,9 +136,10 @@ export async function loadCollected(
     label: isForTraining(options) ? target : options.label,
     spillPolicy: hasDisk() ? await createSpillPolicy?.(session) : undefined,
     signal: session.signal,
+    keepsInvalidRows: handleInvalid !== undefined,
     ...(isForTraining(options) && { zeroWeights: flagZeroWeights(values) }),
   };
-  const read = await loadTable(session.host, table, loadOptions);
+  const read = addRefusedRows(await loadTable(session.host, table, loadOptions), refused);
   const classes = options.labels === 'class' ? restoreClassTypes(read.classes, distinct ?? []) : [];
   const data = addTimes(session.host, read, time);
   const loaded = { data, read, classes, ...(options.several && { labelsByTarget: labels }) };

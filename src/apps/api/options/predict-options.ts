@@ -4,6 +4,7 @@ import type { RowOptions } from '../../../models/anywhere/row-model.ts';
 import type { MarginOptions } from '../inputs/row-values.ts';
 import { marginKeys } from '../inputs/roles.ts';
 import type { RowChecks } from '../fitted/strict.ts';
+import { handleInvalidKeys } from './handle-invalid.ts';
 import type { AbortOptions } from './abort-options.ts';
 
 /** Options of a prediction for one row. */
@@ -15,9 +16,21 @@ export type PredictOptions = RowChecks &
   AbortOptions & {
     /** With `false`, the input arrays are not copied, and must not change until the call has settled. Default: as in the estimator. */
     readonly copy?: boolean;
+    /** What a row that the model cannot read gives: `'error'` fails the call; see `WithNulls` for `'null'`. Default: `'error'`. */
+    readonly handleInvalid?: 'error';
   };
 
+/** Options of a prediction whose result is `null` for each row that the model cannot read, such as one with an unreadable cell. */
+export type WithNulls<Options = PredictOptions> = Omit<Options, 'handleInvalid'> & {
+  /** The other rows are predicted, and a warning lists the errors. */
+  readonly handleInvalid: 'null';
+};
+
+/** For the implementations of overloaded methods. */
+export type AnyPredictOptions = PredictOptions | WithNulls;
+
 export const predictOptionKeys: OptionKeys<PredictOptions> = {
+  ...handleInvalidKeys,
   strict: 'boolean',
   ...marginKeys,
   copy: 'boolean',

@@ -4,9 +4,11 @@ import { attempt } from '../../../base/attempt.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { areIntegerTexts, nameTagColumn, TagDetector } from '../../../data/cells/integer-tags.ts';
+import { formatTruncatedList, sumBy } from '../../../base/lists.ts';
 import { listParentNames, toVectorName, isVectorText } from '../../../data/cells/lists.ts';
 import {
   expandVector,
+  findRespelledKey,
   lookUpColumn,
   toRecord,
   type VectorCache,
@@ -42,6 +44,10 @@ export type Field = {
   isVector: boolean | undefined;
   /** True once it has held a list that is no vector. */
   hasWords: boolean;
+  /** The number of rows that have given it a cell, which may be null. */
+  cells: number;
+  /** 1 if each row must have it, else 0. */
+  readonly required: number;
 };
 
 /** `order`: the keys of the previous object. Most rows repeat it, which saves the lookup in `byKey`. */
@@ -81,6 +87,15 @@ export class BatchBuilder {
     string,
     { readonly detector: TagDetector; readonly column: ColumnBuilder }
   >();
+  readonly #fields: Field[] = [];
+  /** The required cells of the current row. */
+  #requiredCells = 0;
+  readonly #required: ReadonlySet<string>;
+  /** The needed columns that some row spells with other case or spaces. */
+  readonly #respelled = new Set<string>();
+  /** The keys whose cells went to such columns. */
+  readonly #aliases = new Set<string>();
+  readonly #neededByFoldedName: ReadonlyMap<string, string>;
   readonly #selection: FieldSelection;
   readonly #rules: FieldRules;
 
@@ -91,6 +106,8 @@ export class BatchBuilder {
     labels: ReadonlyMap<string, Set<Cell>>,
   ) {
     this.#selection = selection;
+    this.#required = new Set(selection.required);
+    this.#neededByFoldedName = new Map(selection.needed?.map((name) => [foldName(name), name]));
     this.#rules = rules;
     this.labels = labels;
   }
@@ -128,8 +145,13 @@ export class BatchBuilder {
         members: undefined,
         isVector: this.#rules.isVector(name),
         hasWords: false,
+        cells: 0,
+        required: Number(this.#required.has(name)),
       };
       byKey.set(key, field);
+      if (field.isRead) this.#fields.push(field);
+      const needed = this.#neededByFoldedName.get(foldName(name));
+      if (needed !== undefined && needed !== name) this.#respelled.add(needed);
       if (!field.isRead) this.declareColumn(name);
     }
     return field;
@@ -148,8 +170,15 @@ export class BatchBuilder {
     if (field.keepsWrappers && isWrapper(value)) return this.#putCompound(field, value);
     let cell = field.convert(value);
     if (typeof cell === 'string' && field.isVector !== false) cell = expandText(field, cell);
-    if (isCell(cell)) (field.column ?? this.#openColumn(field)).put(this.rows, cell);
-    else this.#putCompound(field, cell);
+    if (!isCell(cell)) return this.#putCompound(field, cell);
+    (field.column ?? this.#openColumn(field)).put(this.rows, cell);
+    // JSON drops a key whose value is undefined.
+    if (value !== undefined) this.#countCell(field);
+  }
+
+  #countCell(field: Field): void {
+    field.cells += 1;
+    this.#requiredCells += field.required;
   }
 
   #formatPath({ name }: Field): string {
@@ -188,6 +217,7 @@ export class BatchBuilder {
     if (text === undefined || this.#rules.refusesLists(field.name))
       throw invalidCellError(this.#formatPath(field), items);
     (field.column ?? this.#openColumn(field)).put(this.rows, text === '' ? null : text);
+    this.#countCell(field);
   }
 
   #putVector(field: Field, items: List): void {
@@ -227,12 +257,13 @@ export class BatchBuilder {
       if (!field.isRead) continue;
       const value = record[key];
       const { column } = field;
-      if (column !== undefined) {
-        if (typeof value === 'number' && column.tryNumber(row, value)) continue;
-        if (typeof value === 'string' && field.isVector === false && column.tryString(row, value))
-          continue;
-      }
-      this.putValue(field, value);
+      const isPut =
+        column !== undefined &&
+        (typeof value === 'number'
+          ? column.tryNumber(row, value)
+          : typeof value === 'string' && field.isVector === false && column.tryString(row, value));
+      if (isPut) this.#countCell(field);
+      else this.putValue(field, value);
     }
     this.#size.values += position;
   }
@@ -241,6 +272,29 @@ export class BatchBuilder {
   checkKeys(): void {
     const size = { ...this.#size, rows: this.firstRow + this.rows };
     if (this.#rules.takesAllKeys) checkSparsity('rows', size, this.columns.keys());
+  }
+
+  /** Gives a needed column the cell that the row has under another spelling, as `predictOne` does. */
+  #putRespelled(row: object, name: string): void {
+    const key = lookUpColumn(row, name) === undefined ? findRespelledKey(row, name) : undefined;
+    if (key === undefined) return;
+    this.#aliases.add(key);
+    this.putValue(this.findField(name), lookUpColumn(row, key));
+  }
+
+  /** @throws ERR_DATA if the row lacks a required column */
+  #checkRequired(row: object): void {
+    const vectors: VectorCache = new Map();
+    for (const name of this.#required) {
+      const convert = this.#rules.findConverter(name);
+      const value = lookUpColumn(row, name, { vectors, convert });
+      if (isRecord(value)) throw invalidCellError(this.#formatPath(this.findField(name)), value);
+      if (value !== undefined) continue;
+      if (findRespelledKey(row, name) !== undefined) continue;
+      const rule = `rows[${this.firstRow + this.rows}] must have "${name}" (use null for a missing value)`;
+      const keys = formatTruncatedList(Object.keys(toRecord(row)), 20);
+      throw new SystemError('ERR_DATA', `${rule}, got ${keys || 'no field'}`);
+    }
   }
 
   /** Asks an instance for the columns of a model. False if it lacks one under that exact name. */
@@ -259,12 +313,22 @@ export class BatchBuilder {
     return hasAll;
   }
 
-  /** Sets the fields of the current row. @throws ERR_CONFIG */
+  /** Sets the fields of the current row. @throws ERR_CONFIG, ERR_DATA */
   putRow(row: object): void {
     const { needed } = this.#selection;
+    this.#requiredCells = 0;
     if (Object.getPrototypeOf(row) === Object.prototype) this.#putRecord(this.#top, row as never);
     else if (needed === undefined || !this.#putNeeded(row, needed))
       this.#putRecord(this.#top, toRecord(row));
+    if (this.#respelled.size > 0) for (const name of this.#respelled) this.#putRespelled(row, name);
+    // An instance may have been read twice.
+    const isCounted = Object.getPrototypeOf(row) === Object.prototype;
+    if (!isCounted || this.#requiredCells < this.#required.size) this.#checkRequired(row);
+  }
+
+  /** Call this if the current row has failed, and others follow. */
+  abandonRow(): void {
+    this.#parents.length = 0;
   }
 
   /** Ends the current batch. `others`: columns of its rows that did not go through the builder. */
@@ -292,16 +356,27 @@ export class BatchBuilder {
   listNames(): string[] {
     const isNull = (parent: string) => this.columns.get(parent) !== undefined;
     const empty = this.#selection.needed?.filter((name) => listParentNames(name).some(isNull));
-    const names = Array.from(this.columns.keys(), (name) => {
+    const isOwn = (name: string) =>
+      !this.#aliases.has(name) || this.#selection.needed!.includes(name);
+    const names = Array.from(this.columns.keys().filter(isOwn), (name) => {
       const list = toVectorName(name);
       return this.#lists.get(list)?.detector.hasTags ? list : name;
     });
     const { optional = [] } = this.#selection;
     const present = new Set(optional.length > 0 ? names.map(foldName) : []);
     const absent = optional.filter((name) => !present.has(foldName(name)));
-    // Rows without any column of the model are a mistake.
-    return [
-      ...new Set([...names, ...(empty ?? []), ...(absent.length < optional.length ? absent : [])]),
-    ];
+    const isMistake = this.#selection.needsSome === true && absent.length === optional.length;
+    return [...new Set([...names, ...(empty ?? []), ...(isMistake ? [] : absent)])];
+  }
+
+  /** Those of the columns `names` that some rows lack. A row with null for a nested object has all its columns. */
+  listAbsent(names: readonly string[]): string[] {
+    const cells = new Map<string, number>();
+    for (const field of this.#fields)
+      cells.set(field.name, (cells.get(field.name) ?? 0) + field.cells);
+    // A list of tags was counted as a vector.
+    const count = (name: string) =>
+      sumBy([...listParentNames(name), name, `${name}.0`], (key) => cells.get(key) ?? 0);
+    return names.filter((name) => count(name) < this.firstRow + this.rows);
   }
 }

@@ -1,5 +1,7 @@
 // Copies a table in any form (sources.ts) into a store of typed batches, from which the readers load it.
-import { configError } from '../../../base/errors.ts';
+import { configError, getMessage } from '../../../base/errors.ts';
+import { createRowRefuser, type RefusedRows } from '../../../base/invalid-rows.ts';
+import { checkSkippable, type HandleInvalid } from '../options/handle-invalid.ts';
 import { limits } from '../../../base/limits.ts';
 import { formatTruncatedList, upTo } from '../../../base/lists.ts';
 import { invalidCellError, isCell, isList, toCell } from '../../../data/cells/values.ts';
@@ -12,7 +14,7 @@ import {
   type ColumnTable,
 } from '../../../data/load-samples.ts';
 import { createPacer, forEachInTurn, type Pending } from '../hosts/slices.ts';
-import { BatchBuilder } from './batch-builder.ts';
+import { BatchBuilder, type Field } from './batch-builder.ts';
 import type { ColumnChunk } from './chunk.ts';
 import { findConvertedRows } from './converted-rows.ts';
 import type { FieldRules, FieldSelection } from './field-selection.ts';
@@ -42,6 +44,8 @@ export type CollectOptions = {
   readonly hasClasses: boolean;
   /** An additional check of each row. */
   readonly check?: ((row: never, path: string) => void) | undefined;
+  /** For a prediction that has this option. */
+  readonly handleInvalid?: HandleInvalid | undefined;
   /** Called with the number of rows so far; throws if they are too many. */
   readonly checkRows?: ((rows: number) => void) | undefined;
   readonly store?: Parameters<typeof createBatchStore>[0];
@@ -56,6 +60,8 @@ export type CollectedTable = {
   readonly labels: ReadonlyMap<string, ReadonlySet<Cell>>;
   readonly values: RowValues | undefined;
   readonly isNumbered: boolean;
+  /** The invalid rows, with `handleInvalid: 'null'`. The table may have some of their cells. */
+  readonly refused: RefusedRows;
   close(): Promise<void>;
 };
 
@@ -92,6 +98,7 @@ class Collector {
   readonly store: ReturnType<typeof createBatchStore>;
   /** The labels that are passed beside the rows. */
   readonly beside;
+  readonly refuser = createRowRefuser();
   readonly #options: CollectOptions;
   readonly #pace: ReturnType<typeof createPacer>;
   readonly #isStream: boolean;
@@ -165,10 +172,29 @@ class Collector {
     return this.#pace(work);
   }
 
+  /** Notes the error of the current row. @throws the error, unless the call takes invalid rows */
+  #refuseRow(error: unknown): void {
+    checkSkippable(error, this.#options.handleInvalid);
+    this.builder.abandonRow();
+    this.refuser.refuse(this.rows, () => getMessage(error));
+  }
+
+  #putValue(field: Field, value: unknown): void {
+    try {
+      this.builder.putValue(field, value);
+    } catch (error) {
+      this.#refuseRow(error);
+    }
+  }
+
   readonly addRow = (row: unknown): Pending => {
-    checkRow(row, this.rows);
-    this.#options.check?.(row as never, `rows[${this.rows}]`);
-    this.builder.putRow(row);
+    try {
+      checkRow(row, this.rows);
+      this.#options.check?.(row as never, `rows[${this.rows}]`);
+      this.builder.putRow(row);
+    } catch (error) {
+      this.#refuseRow(error);
+    }
     const cells = this.#endRow(0);
     if (cells < countBatchCells(this.builder.width)) return this.#paceTo(cells);
     this.builder.checkKeys();
@@ -214,7 +240,7 @@ class Collector {
       const [start, last] = [step * stride, Math.min(rows, (step + 1) * stride)];
       // The first row also fixes the order of the columns.
       for (const { field, read, slice } of step === 0 ? used : untyped) {
-        if (slice === undefined) builder.putValue(field, read(start));
+        if (slice === undefined) this.#putValue(field, read(start) ?? null);
         else builder.declareColumn(field.name);
       }
       builder.rows += last - start - 1;
@@ -222,6 +248,7 @@ class Collector {
       if (!isTyped && cells < countBatchCells(builder.width + width) && last < rows)
         return this.#paceTo(cells);
       const columns = typed.map(({ field, slice, distinct, read }): NamedColumn => {
+        field.cells += last - first;
         const column = slice!(first, last, this.#options.rules.isExact);
         for (const i of distinct ? (listFirstRows(column) ?? upTo(last - first)) : [])
           noteLabel(distinct!, read(first + i) as Cell);
@@ -234,12 +261,17 @@ class Collector {
 }
 
 /** The checks that need the whole table. Returns the names of its columns. @throws ERR_CONFIG */
-function finishTable({ builder, beside, rows }: Collector, targets: readonly string[]): string[] {
+function finishTable(
+  { builder, beside, rows, refuser }: Collector,
+  { targets, selection }: CollectOptions,
+): string[] {
   const wrong = beside.find(({ length }) => length !== rows);
   if (wrong !== undefined) throw configError(`y must have ${rows} labels`, wrong.length);
   const names = builder.listNames();
   if (rows > 0) checkTargets(targets, names);
-  return [...new Set([...names, ...beside.map(({ name }) => name!)])];
+  // If no row has a required column, all have been refused already.
+  const required = refuser.rows.length === rows ? (selection.required ?? []) : [];
+  return [...new Set([...names, ...required, ...beside.map(({ name }) => name!)])];
 }
 
 /**
@@ -266,7 +298,7 @@ export async function collectTable(
       await store.close();
       return collectTable(X, { ...options, ...options.forTargets?.(spelled), targets: spelled });
     }
-    const names = finishTable(collector, targets);
+    const names = finishTable(collector, options);
     checkRowCount(values ?? {}, collector.rows);
     const clash = beside.find(
       ({ name }, i) => name !== options.beside[i]!.name && builder.columns.has(name!),
@@ -276,7 +308,8 @@ export async function collectTable(
         ...targets.map((name) => [name, builder.labels.get(name) ?? new Set<Cell>()] as const),
         ...beside.map(({ name, distinct }) => [name!, distinct] as const),
       ]);
-      const table = { ...store.toTable(names), origin: tableInternals.get(X)?.origin };
+      const { origin } = tableInternals.get(X) ?? {};
+      const table = { ...store.toTable(names), origin, absentColumns: builder.listAbsent(fields) };
       const close = () => {
         // Callers keep the table for as long as their job runs.
         table.batches = [];
@@ -288,6 +321,7 @@ export async function collectTable(
         labels,
         values,
         isNumbered: options.isNumbered === true,
+        refused: collector.refuser,
         close,
       };
     }

@@ -29,10 +29,12 @@ function putMissing({ type, values, codes }: ConvertedColumn, first: number, las
 
 /** False for a cell that does not qualify. */
 function putCell(column: ConvertedColumn, row: number, cell: unknown): boolean {
-  if (cell === null || cell === undefined) {
+  if (cell === null) {
     putMissing(column, row, row + 1);
     return true;
   }
+  // Such a row lacks the column.
+  if (cell === undefined) return false;
   if (column.type === undefined) {
     column.type = typeof cell;
     putMissing(column, 0, row);

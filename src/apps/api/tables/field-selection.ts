@@ -4,10 +4,12 @@ import { hasThresholds } from '../../../data/cells/thresholds.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import {
   listRowColumnNames,
+  isForPrediction,
   isForTraining,
   listScalarColumns,
   type SamplesOptions,
 } from '../../../data/load/sample-options.ts';
+import { listOptionalColumns, listRequiredColumns } from '../../../data/load-samples.ts';
 import { hasItemColumn } from '../../../data/cells/integer-tags.ts';
 import { foldName } from '../../../data/table/names.ts';
 import { getCellFormat, sourceColumnName, type Schema } from '../../../engine/dataset/schema.ts';
@@ -29,6 +31,10 @@ export type FieldSelection = {
   readonly surplus?: readonly string[];
   /** The needed columns that count as empty if no row has them. */
   readonly optional?: readonly string[];
+  /** The needed columns that each row object must have. */
+  readonly required?: readonly string[];
+  /** True if rows that have none of the `optional` columns are a mistake. */
+  readonly needsSome?: boolean;
 };
 
 type SelectionOptions = Pick<
@@ -38,6 +44,7 @@ type SelectionOptions = Pick<
   | 'extend'
   | 'isIncremental'
   | 'compared'
+  | 'isSplitPart'
   | 'table'
   | 'group'
   | 'rowColumns'
@@ -93,6 +100,8 @@ export function selectFields(
     ...selectNames([...needed, ...headings, ...surplus], roles),
     needed,
     surplus,
+    optional: listOptionalColumns(schema),
+    required: isForPrediction(options) ? listRequiredColumns(schema) : [],
   };
   if (options.extend !== true) return selection;
   // A warm start may add any column that has not been excluded.
@@ -101,10 +110,9 @@ export function selectFields(
     schema.leftOut.flatMap(({ name, why }) => (why === 'asked' ? name : [])),
   );
   return {
-    needed,
-    surplus,
+    ...selection,
     isRead: (name) => selection.isRead(name) || (open.isRead(name) && !excluded.has(name)),
-    ...(options.isIncremental && { optional: features.map(sourceColumnName) }),
+    ...(options.isIncremental && { optional: features.map(sourceColumnName), needsSome: true }),
   };
 }
 

@@ -45,8 +45,14 @@ export async function loadTable(
   const loaded = await readOnHost(host, (reader) => loadColumns(tableName, table, options, reader));
   const translate = (message: Message) =>
     editText(message, (text) => toRowWording(text).replace(`${tableName}: `, ''));
+  const invalid = loaded.invalidRows;
+  const errors = invalid?.errors.map(({ row, message }) => ({
+    row,
+    message: editText(message, toRowWording),
+  }));
   return {
     ...loaded,
+    ...(invalid && { invalidRows: { ...invalid, errors: errors! } }),
     notes: (loaded.notes ?? []).map(translate),
     warnings: loaded.warnings.map(translate),
   };

@@ -71,7 +71,8 @@ export async function convertJson(task: OpenTask): Promise<ConversionResult> {
       keys: task.keys,
       ...((task.valuesFile ?? task.textFile) && { mark: markLiteral }),
     };
-    const { names, emptyColumns, cellTypes, recordLines, notes, rows } = await readRecords(json);
+    const { names, emptyColumns, cellTypes, recordLines, notes, rows, describeAbsence } =
+      await readRecords(json);
     const [hollowNames, formatLine] = [new Set<string>(), createLineFormatter(task)];
     const [values, text] = await withSavedText(task, { kind: 'records', names }, (saveText) =>
       withTableOutput(task, names, async (output, save) => {
@@ -89,7 +90,7 @@ export async function convertJson(task: OpenTask): Promise<ConversionResult> {
     return {
       content: 'table',
       was: 'JSON',
-      original: { values, savedText, emptyColumns, cellTypes, recordLines },
+      original: { values, savedText, emptyColumns, cellTypes, recordLines, ...describeAbsence() },
       notes,
       ...(names !== undefined && { names: true }),
     };

@@ -3,6 +3,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { quoteExcerpt, positionedError } from '../../parse/codes.ts';
+import { createAbsenceTracker } from './absent-keys.ts';
 import type { Cell } from './cells.ts';
 import type { RecordVisitor } from './columns.ts';
 import { decodeExtendedJson } from '../../cells/extended-json.ts';
@@ -242,6 +243,7 @@ export async function readRecords(json: JsonSource) {
     throw new SystemError('ERR_DATA', `${path}:1:1: the file has no records`);
   if (json.keys?.isExclusive !== true) checkSparsity(path, columns.size, columns.names);
   const named = nested ? lists < count : lists === 0;
+  const absence = named ? createAbsenceTracker(columns.names, json.keys) : undefined;
   const from = stripKeyMarks(nested?.at ?? '');
   const sourceNotes =
     from === '' ? [] : [{ text: `${path}: read from the list "${from}"`, doubt: false }];
@@ -252,6 +254,8 @@ export async function readRecords(json: JsonSource) {
     cellTypes: columns.cellTypes,
     recordLines: { first: named ? 2 : 1, runs: starts.listRuns() },
     notes: [...sourceNotes, ...(named ? warnOfAmbiguousLabel(path, columns) : [])],
+    /** Complete once `rows` has ended. */
+    describeAbsence: () => absence?.end(),
     /** `save` gets each record as a line of JSON, and `hollowNames` its keys that have no column. */
     async *rows(saving?: {
       readonly save: (text: string) => void;
@@ -264,7 +268,9 @@ export async function readRecords(json: JsonSource) {
           if (/\[\s*\]|\{\s*\}/.test(line)) addHollowNames(saving.hollowNames, record);
           saving.save(`${line}\n`);
         }
-        yield columns.row(fill);
+        const cells = columns.row(fill);
+        absence?.add(record, fill, cells);
+        yield cells;
       }
     },
   };

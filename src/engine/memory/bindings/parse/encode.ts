@@ -21,3 +21,6 @@ export const TALLY = 72;
 export function countWorkBytes(records: number): number {
   return 20 * (records + 1) + 1;
 }
+export function locateKeptIndex(rows: number, records: number): number {
+  return (rows + 1) * 16 + records * ((2 * Math.floor((rows + 1) / 2))) * 20;
+}
