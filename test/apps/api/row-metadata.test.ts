@@ -147,7 +147,7 @@ test('an exposure of 0 predicts 0, a negative one is refused, and a missing one 
       assert.match(await captureRefusal(predict), /ERR_DATA.*must not be negative/);
     assert.ok(Number.isFinite((await model.score([rows[0], ...policies], 'claims')).deviance));
     const lacking = policies.map(({ power, claims }) => ({ power, claims }));
-    for (const X of estimator === linear ? [lacking, [...policies, rows[1]]] : [lacking])
+    for (const X of [lacking, [...policies, rows[1]]])
       assert.match(await captureRefusal(() => model.score(X, 'claims')), /ERR_DATA.*is a rate/);
   }
   const [X, y] = [

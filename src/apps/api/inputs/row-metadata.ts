@@ -7,7 +7,11 @@ import { cellCost, mapInSteps, type Steps } from '../../../base/steps.ts';
 import { toNumber, type DriverValue } from '../../../data/cells/values.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
 import { splitColumnNames } from '../../../data/load/sample-options.ts';
-import { toExposure } from '../../../models/core/predict/exposure.ts';
+import {
+  isAbsentExposure,
+  refuseRates,
+  toExposure,
+} from '../../../models/core/predict/exposure.ts';
 import { estimatorInfos } from '../estimators/estimator-info.ts';
 import { isLibraryModel } from '../fitted/library-model.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
@@ -122,12 +126,18 @@ export function* readMetadata(
 
 /**
  * The offsets of a prediction as lists: those of the call, or else of `columns`. A row without an exposure gets a rate.
- * @throws ERR_DATA for a negative exposure
+ * @throws ERR_DATA for such a row if it `isScored`, and for a negative exposure
  */
-export function* readOffsets(X: unknown, columns: MarginOptions, call?: MarginOptions) {
+export function* readOffsets(
+  X: unknown,
+  columns: MarginOptions,
+  { isScored = false, ...call }: MarginOptions & { readonly isScored?: boolean } = {},
+) {
   const { exposure: name, ...others } = pickColumns(X, columns);
   const cells = name ? yield* readValues(X as Data, name, 'exposure') : undefined;
-  const exposure = cells?.map((cell) => toExposure(toNumber(cell)));
+  const numbers = cells?.map(toNumber);
+  if (isScored && call.exposure === undefined && numbers?.some(isAbsentExposure)) refuseRates();
+  const exposure = numbers?.map(toExposure);
   return yield* readMetadata(X, { ...others, exposure, ...pickMetadata(call, isOffset) });
 }
 

@@ -148,7 +148,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
         ...(hasColumn(rows, groups) && (yield* readRoleColumns(rows, { groups }))),
         ...omitOffsets(call),
         ...(yield* readMetadata(rows, named)),
-        ...(yield* pipeline.#readOffsets(rows, call)),
+        ...(yield* pipeline.#readOffsets(rows, call, true)),
       };
       return pipeline.#applyParts<Metrics>('score', [rows, labels], { ...metadata, signal });
     }
@@ -160,10 +160,10 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** The offsets that bypass the transformer. A call may name the column that a part reads anyway. */
-  #readOffsets(rows: unknown, call: MarginOptions) {
+  #readOffsets(rows: unknown, call: MarginOptions, isScored = false) {
     const known: MetadataOptions = findOffsetColumns(this);
     const given = pickMetadata(call, (role, names) => names === undefined || names !== known[role]);
-    return readOffsets(rows, this.columns, given);
+    return readOffsets(rows, this.columns, { ...given, isScored });
   }
 
   /** Transforms the rows, and calls a method of the final model. */
