@@ -22,7 +22,8 @@ import type { AnyProgram } from '../../engine/program/program.ts';
 import { stepSingleHost } from '../../engine/simulator/job-hosts.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { readClassLabels } from '../../models/anywhere/labels.ts';
-import { createLabelMetadata, type AnyLabel } from './inputs/labels.ts';
+import { createLabelMetadata } from '../../models/core/save/label-types.ts';
+import type { AnyLabel } from './inputs/labels.ts';
 import {
   takeSession,
   fitOptionKeys,

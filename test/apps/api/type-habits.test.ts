@@ -61,6 +61,44 @@ export function scoreByColumnName(): unknown[] {
 }
 
 /** Only compiled. */
+export async function misspellNames(scoring: string): Promise<unknown[]> {
+  const estimator = new P.GradientBoostingClassifier(options);
+  const model = await train();
+  const own = {
+    params: {},
+    clone: () => own,
+    fit: () => Promise.resolve({ score: () => Promise.resolve({ profit: 1 }) }),
+  };
+  const named = new P.Ridge({ table: { drop: ['id', 'Name', '3'], categorical: ['plan'] } });
+  return [
+    P.crossValScore(estimator, X, y, { scoring }),
+    P.crossValScore(own, X, y, { scoring: 'profit' }),
+    P.crossValidate(estimator, X, y, { scoring: ['roc_auc', 'negLogLoss', 'f1_macro'] }),
+    P.crossValidate(estimator, X, y, {
+      scoring: { a: 'log-loss', b: (fitted) => fitted.classes.length },
+    }),
+    // @ts-expect-error -- no metric
+    P.crossValScore(estimator, X, y, { scoring: 'rocauc' }),
+    // @ts-expect-error -- no metric
+    P.gridSearch(estimator, { maxDepth: [2] }, X, y, { scoring: ['auc', 'acuracy'] }),
+    // @ts-expect-error -- no metric
+    new P.GridSearchCV(estimator, { maxDepth: [2] }, { scoring: 'rocauc' }),
+    named.fit(customers, 'age'),
+    named.fit(customers as object[], 'age' as string),
+    new P.Ridge({ table: { drop: [scoring] } }).fit(customers, 'age'),
+    // @ts-expect-error -- no column
+    new P.Ridge({ table: { drop: ['id', 'nmae'] } }).fit(customers, 'age'),
+    // @ts-expect-error -- no column
+    new P.KMeans({ table: { columns: ['aeg'] } }).fit(customers),
+    model.predict([row]),
+    model.predict(customers.values()),
+    // @ts-expect-error -- a misspelt field
+    model.predict([{ age: 30, plan: 'pro', cty: 'Oslo', income: 900 }]),
+    // @ts-expect-error -- a misspelt field
+    model.predictProba([{ age: 30, plan: 'pro', city: 'Oslo', incom: 900 }]),
+  ];
+}
+
 export async function loadOtherClasses(bytes: Uint8Array): Promise<unknown[]> {
   let tree = await new P.DecisionTreeClassifier().fit(X, y);
   tree = await P.load(bytes, P.DecisionTreeClassifier);

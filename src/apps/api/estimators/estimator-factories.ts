@@ -35,6 +35,7 @@ import type { ClassSpec } from '../options/estimator-params.ts';
 import { fitAndApply } from './fit-and-apply.ts';
 import { isLabelMatrix } from '../inputs/labels.ts';
 import { dropLabels } from '../options/resolve-options.ts';
+import type { EstimatorConstructor } from '../fitted/row-types.ts';
 
 /** The class of fitted models. */
 type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Model;
@@ -112,7 +113,7 @@ export const defineClassifier = <
   spec: ClassSpec<Params>,
   /** What its models have beyond `ClassificationModel`. */
   members: object = {},
-): new (options?: Instance['params']) => Instance =>
+): EstimatorConstructor<Instance> =>
   defineSupervised<Instance>(model, 'class', spec, (fitted, options) =>
     addMembers(new ClassificationModel(fitted, options), members),
   );
@@ -126,7 +127,7 @@ export const defineRegressor = <
   spec: ClassSpec<Params>,
   /** What its models have beyond `RegressionModel`. */
   members: object = {},
-): new (options?: Instance['params']) => Instance =>
+): EstimatorConstructor<Instance> =>
   defineSupervised<Instance>(
     model,
     'number',
@@ -139,7 +140,7 @@ export const defineUnsupervised = <Instance extends UnsupervisedEstimator<FitOpt
   model: Learner,
   Model: ModelConstructor<object>,
   spec: ClassSpec<Instance['params']>,
-): new (options?: Instance['params']) => Instance =>
+): EstimatorConstructor<Instance> =>
   createEstimatorClass<Instance>(model, spec, {
     createMembers(options: FitOptions, check, batches) {
       async function fit(X: AnyData, y?: unknown, call?: MetadataOptions) {

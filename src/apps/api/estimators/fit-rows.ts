@@ -24,7 +24,8 @@ import { findFitted, findWarmStart, createTrainRequest, type Fitted } from '../f
 import { openCachedInput } from '../inputs/input-cache.ts';
 import type { InputData, LoadedInput, OpenInput } from '../inputs/input-data.ts';
 import { tableName } from '../tables/load-table.ts';
-import { createLabelMetadata, restoreClassTypes, type ClassLabel } from '../inputs/labels.ts';
+import { createLabelMetadata } from '../../../models/core/save/label-types.ts';
+import { restoreClassTypes, type ClassLabel } from '../inputs/labels.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import type { ReadingRules } from '../../../jobs/job.ts';
 import { findEarlierReading } from '#node/jobs/resolve/earlier-reading';

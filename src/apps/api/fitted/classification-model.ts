@@ -18,6 +18,7 @@ import { addRowReaders, type Fitted, type FitSummary } from './fitted.ts';
 import type { ClassLabel, Label, LabelList } from '../inputs/labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { briefScorers } from './brief-score.ts';
+import { findDecision } from './decision.ts';
 import { Predictor } from './predictor.ts';
 import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
 import { formatForLibrary } from '../options/option-names.ts';
@@ -43,7 +44,7 @@ import type { ClassificationReport } from '../../../models/metrics/report.ts';
 import { listForestTrees, predictStages } from './ensemble-members.ts';
 import type { TreeMembers } from './tree-members.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
-import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
+import type { CheckedData, CheckedRow, FittedOn, Noted } from './row-types.ts';
 import { truncateModel } from './truncate.ts';
 import { isInFamily } from '../../../models/traits/families.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
@@ -151,11 +152,21 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   }
 
   /** The most likely label of every row. @throws ERR_CONFIG when X lacks columns. */
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<L[]>;
   predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<L[]> {
     return this.#predictor.predict(X, checks);
   }
 
   /** Class probabilities of every row, in the order of `classes`. */
+  predictProba<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<number[][]>;
   async predictProba<R extends AnyRow>(
     X: Data<R>,
     checks: PredictOptions = {},
@@ -176,6 +187,11 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   }
 
   /** The logarithms of `predictProba`. Where the model has a `decisionFunction` they come from it, and stay finite for confident rows. */
+  predictLogProba<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks?: PredictOptions,
+  ): Promise<number[][]>;
   async predictLogProba<R extends AnyRow>(
     X: Data<R>,
     checks: PredictOptions = {},
@@ -263,19 +279,20 @@ export class ClassificationModel<L extends ClassLabel = Label> {
    */
   async score<R extends AnyRow>(
     X: Data<R>,
-    y?: LabelList,
+    y?: LabelList | (WeightOptions & MarginOptions),
     options?: WeightOptions & MarginOptions,
   ): Promise<ClassificationScores> {
-    return (await this.#predictor.evaluate(X, y, options)).metrics as ClassificationScores;
+    return (await this.#predictor.evaluate(X, y as LabelList, options))
+      .metrics as ClassificationScores;
   }
 
   /** Reports metrics per class and the confusion matrix, beside a baseline that predicts the most frequent label. */
   async report<R extends AnyRow>(
     X: Data<R>,
-    y?: LabelList,
+    y?: LabelList | (WeightOptions & MarginOptions),
     options?: WeightOptions & MarginOptions,
   ): Promise<ClassificationReport> {
-    const { report } = await this.#predictor.evaluate(X, y, options);
+    const { report } = await this.#predictor.evaluate(X, y as LabelList, options);
     if (report?.kind === 'classes') return report;
     throw configError('at least one row must have a label', 'none');
   }
@@ -292,8 +309,15 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   }
 
   /** Computes the SHAP values of every row. @throws ERR_CONFIG unless this is a tree or linear model */
-  shapValues<R extends AnyRow>(X: Data<R>, options: ShapOptions = {}): Promise<ShapValues> {
-    return this.#predictor.shapValues(X, options);
+  shapValues<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    options?: ShapOptions,
+  ): Promise<ShapValues>;
+  async shapValues<R extends AnyRow>(X: Data<R>, options: ShapOptions = {}): Promise<ShapValues> {
+    const values = await this.#predictor.shapValues(X, options);
+    const index = this.#predictor.fitted.facts.classes!.indexOf(values.label as string);
+    return { ...values, label: this.classes[index]! };
   }
 
   /** The inverse regularization strength that the model was fitted with. @throws ERR_CONFIG if it has none */
@@ -304,6 +328,11 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   /** The share of L1 in the penalty of a linear model. @throws ERR_CONFIG for other models */
   get l1Ratio(): number {
     return readSetting(this.#predictor.fitted, 'l1Ratio');
+  }
+
+  /** The positive class of two: that of the option `positive`, or else the one that training chose. Metrics, `threshold` and SHAP values refer to it. */
+  get positive(): L | undefined {
+    return findDecision(this).positive as L | undefined;
   }
 
   /** The minimum probability at which the positive class is predicted. Undefined unless `threshold` or `costs` set it. */

@@ -8,8 +8,6 @@ import { classNames } from '../../../data/load/classes.ts';
 import { isMissingLabel, isNa } from '../../../data/missing.ts';
 import { allowsNaClass, createClassFinder, mergeAnswers } from '../../../data/cells/answers.ts';
 
-export { createLabelMetadata } from '../../../models/core/save/label-types.ts';
-
 /** A class label that is a string or a number. */
 export type Label = string | number;
 /** Types of class labels. Predictions have the same types. */

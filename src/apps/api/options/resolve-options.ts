@@ -4,6 +4,7 @@ import { suggestOption } from '../../../models/core/options/suggest-option.ts';
 import { configError, formatExcerpt, throwConfigError } from '../../../base/errors.ts';
 import { oneOf, optionTypes, type OptionType } from '../../../base/option-types.ts';
 import type { Options as JobOptions } from '../../../jobs/options/option.ts';
+import { findHarmlessOption } from './harmless-options.ts';
 
 /** An option that is an object with these keys, or else has this type. */
 type KeysOrType = readonly [...OptionType, keys: KeyTree];
@@ -53,6 +54,8 @@ type Level = {
   readonly caller: string;
   readonly prefix: string;
   readonly advise?: Advise | undefined;
+  /** The object has the options of a call, and is no part of them. */
+  readonly isCall?: boolean;
 };
 
 function describeUnknownKey(
@@ -74,8 +77,9 @@ function listProblems(options: object, keys: KeyTree, level: Level): string[] {
   const { caller, prefix } = level;
   return Object.entries(options).flatMap(([name, value]: [string, unknown]) => {
     if (value === undefined) return [];
-    if (!Object.hasOwn(keys, name)) return describeUnknownKey(name, keys, level);
-    const spec = keys[name]!;
+    const harmless = level.isCall ? findHarmlessOption(caller, name) : undefined;
+    const spec = Object.hasOwn(keys, name) ? keys[name] : harmless;
+    if (spec === undefined) return describeUnknownKey(name, keys, level);
     if (spec === true || value === null) return [];
     const nested = findNestedKeys(spec);
     if (nested && describeNonOptions(value) === undefined)
@@ -100,7 +104,7 @@ export function requireOptionsObject(caller: string, options: unknown, keys: Key
   throw configError(`${rule}, as in { ${names.slice(0, 3).join(', ')} }`, kind);
 }
 
-/** @throws ERR_CONFIG with a line for each unknown key, and for each value of the wrong type */
+/** @throws ERR_CONFIG with a line for each unknown key that is not harmless, and for each value of the wrong type */
 export function rejectUnknownOptions(
   caller: string,
   options: unknown,
@@ -109,7 +113,16 @@ export function rejectUnknownOptions(
 ): void {
   if (options === undefined || options === null) return;
   requireOptionsObject(caller, options, keys);
-  const lines = listProblems(options, keys, { caller, prefix: '', advise });
+  const lines = listProblems(options, keys, { caller, prefix: '', advise, isCall: true });
+  if (lines.length > 0) throwConfigError(lines.join('\n'));
+}
+
+/** The same for an object that is no call's options, such as hyperparameters. No other key is harmless there. */
+export function rejectUnknownKeys(
+  ...[owner, values, keys, advise]: Parameters<typeof rejectUnknownOptions>
+): void {
+  requireOptionsObject(owner, values, keys);
+  const lines = listProblems(values ?? {}, keys, { caller: owner, prefix: '', advise });
   if (lines.length > 0) throwConfigError(lines.join('\n'));
 }
 

@@ -24,7 +24,14 @@ import {
   type Target,
   type RowSubset,
 } from '../inputs/selection.ts';
-import { isFoldSource, readSplits, requireGroupSplitter, type FoldSource } from './split-lists.ts';
+import { TimeSeriesSplit } from './splitters.ts';
+import {
+  applyInTimeOrder,
+  isFoldSource,
+  readSplits,
+  requireGroupSplitter,
+  type FoldSource,
+} from './split-lists.ts';
 import { openCallerCells } from './caller-cells.ts';
 import { findsCopies, splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
 import { isNumberArray } from '../inputs/caller-arrays.ts';
@@ -134,7 +141,10 @@ function warnOfFuture(splits: readonly Split[], times: Float64Array): void {
     train.reduce((last, row) => Math.max(last, times[row]!), -Infinity) >
     holdout.reduce((first, row) => Math.min(first, times[row]!), Infinity);
   if (splits.some(isLeaking))
-    warn('cv ignores time, and trains on later rows: use a number of folds', 'UNUSED_OPTION');
+    warn(
+      'cv ignores time, and trains on later rows: use a number of folds, or a TimeSeriesSplit',
+      'UNUSED_OPTION',
+    );
 }
 
 type Side = 'train' | 'holdout';
@@ -170,12 +180,14 @@ function* createSplits(
 ): Steps<readonly Fold[]> {
   const cv = options.cv ?? (yield* countDefaultFolds(attributes));
   if (isFoldSource(cv)) {
-    if (
-      (options.gap ?? options.shuffle ?? ('split' in cv ? options.time : undefined)) !== undefined
-    )
-      throwConfigError('time, gap and shuffle need a number as cv: remove them, or the splitter');
+    const isInTimeOrder = cv instanceof TimeSeriesSplit;
+    if ((options.gap ?? options.shuffle) !== undefined)
+      throwConfigError('gap and shuffle need a number as cv: a splitter has its own options');
+    if (options.time !== undefined && 'split' in cv && !isInTimeOrder)
+      throwConfigError('the splitter would ignore time: cv must be a number, or a TimeSeriesSplit');
     if ((options.groups ?? undefined) !== undefined) requireGroupSplitter(cv);
     const splits = yield* readSplits(cv, X, attributes);
+    if (attributes.times && isInTimeOrder) return yield* applyInTimeOrder(splits, attributes.times);
     if (attributes.times && !attributes.groups) warnOfFuture(splits, attributes.times);
     return splits;
   }

@@ -1,8 +1,13 @@
 // Folds that the caller gives as `cv`: a splitter, or pairs of row indices.
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { isList } from '../../../data/cells/values.ts';
-import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
-import { forEachInSteps, toSteps, type Steps } from '../../../base/steps.ts';
+import {
+  filterRowsInSteps,
+  type RowAttributes,
+  type Split,
+} from '../../../models/splits/attributes.ts';
+import { sortListInSteps } from '../../../base/sort-in-steps.ts';
+import { forEachInSteps, mapInSteps, toSteps, type Steps } from '../../../base/steps.ts';
 
 type IndexPairs = Iterable<readonly ArrayLike<number>[]>;
 
@@ -33,6 +38,36 @@ export const ungroupedSplitters = new WeakSet<object>();
 export function requireGroupSplitter(cv: object): void {
   if (ungroupedSplitters.has(cv))
     throwConfigError(`${cv.constructor.name} takes no groups: use GroupKFold to keep them intact`);
+}
+
+/**
+ * Applies the splits of a `TimeSeriesSplit` to the rows in the order of their times. The rows of one time stay together, in the
+ * later period. @throws ERR_CONFIG if that leaves a side of a fold empty
+ */
+export function* applyInTimeOrder(splits: readonly Split[], times: Float64Array): Steps<Split[]> {
+  const rows = yield* mapInSteps(times.length, 1, (row) => row);
+  const order = yield* sortListInSteps(rows, (a, b) => times[a]! - times[b]!);
+  const ranks = new Int32Array(order.length);
+  yield* forEachInSteps(order.length, 4, (i) => {
+    const isTied = i > 0 && times[order[i]!] === times[order[i - 1]!];
+    ranks[order[i]!] = isTied ? ranks[order[i - 1]!]! : i;
+  });
+  const findCut = (position: number) =>
+    position < order.length ? ranks[order[position]!]! : position;
+  function* selectPeriod(positions: Int32Array) {
+    const [first, last] = [findCut(positions[0]!), findCut(positions.at(-1)! + 1)];
+    if (first < last)
+      return yield* filterRowsInSteps(
+        rows.length,
+        (row) => ranks[row]! >= first && ranks[row]! < last,
+      );
+    const rule = 'TimeSeriesSplit keeps the rows of one time together, which leaves a period empty';
+    return throwConfigError(`${rule}: use a larger testSize, fewer splits, or a finer time column`);
+  }
+  const folds: Split[] = [];
+  for (const { train, holdout } of splits)
+    folds.push({ train: yield* selectPeriod(train), holdout: yield* selectPeriod(holdout) });
+  return folds;
 }
 
 export const isFoldSource = (cv: unknown): cv is FoldSource =>

@@ -20,6 +20,7 @@ import { createLibraryWording } from '../options/option-names.ts';
 import type { DataTable } from './data-table.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
 import { toPath } from '../options/paths.ts';
+import { findHarmlessOption } from '../options/harmless-options.ts';
 import { requireOptionsObject } from '../options/resolve-options.ts';
 import { warn } from '../calls/warnings.ts';
 import { runCall } from '../calls/life-cycle.ts';
@@ -95,6 +96,7 @@ function checkReadOptions(options: unknown): void {
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined) continue;
     if (!known.includes(name)) {
+      if (findHarmlessOption('readTable', name)) continue;
       const meant = pandasNames.get(camelCase(name.replaceAll('_', '-')));
       const hint = meant === undefined ? didYouMean(name, known) : `; use ${meant}`;
       throw new SystemError(

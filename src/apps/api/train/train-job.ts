@@ -28,7 +28,7 @@ import type { TrainCallOptions, TrainSearchOptions } from './train-options.ts';
 import {
   copyOptions,
   rejectConflicts,
-  rejectUnknownOptions,
+  rejectUnknownKeys,
   toKeyTree,
 } from '../options/resolve-options.ts';
 import { toPath } from '../options/paths.ts';
@@ -57,7 +57,7 @@ function normalizeOptions({ model: name, options = {} }: TrainCallOptions) {
   if (model === undefined) return { specs: undefined, options: options as ModelOptions };
   const specs = model.options;
   const names = [...specs, ...listAliasSpecs(specs)].map((spec) => spec.name);
-  rejectUnknownOptions(name, options, toKeyTree([...names.map(camelCase), ...names]), (key) => {
+  rejectUnknownKeys(name, options, toKeyTree([...names.map(camelCase), ...names]), (key) => {
     const standard = upgradeName(name, key, camelCase);
     return standard === key ? undefined : `did you mean ${standard}?`;
   });

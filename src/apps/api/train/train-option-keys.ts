@@ -19,7 +19,7 @@ import {
   optionsObject,
   copyOptions,
   rejectConflicts,
-  rejectUnknownOptions,
+  rejectUnknownKeys,
   requireOptionsObject,
   resolveOptions,
   throwConflict,
@@ -76,7 +76,7 @@ function checkSearch({ model, search }: TrainCallOptions): void {
     ...toOptionKeys(searchOptions, { checksRanges: false }),
     scoring: 'string',
   } as const;
-  rejectUnknownOptions("train's search", search, keys);
+  rejectUnknownKeys("train's search", search, keys);
   const { scoring } = search ?? {};
   const isBuiltIn = catalogue.some(({ name }) => name === model);
   if (scoring && isBuiltIn && !isReportedMetric(toMetricKey(scoring)))
