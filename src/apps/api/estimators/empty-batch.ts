@@ -34,6 +34,7 @@ export async function findContinuedModel(
 ): Promise<object | undefined> {
   const isOwn = [model, ...(model.variants ?? [])].some(({ name }) => findWarmStart(options, name));
   const saved = isOwn ? options.warmStart : undefined;
-  if (method === 'partialFit') return (await batches.latest) ?? saved;
-  return method === 'fit' ? saved : undefined;
+  if (method !== 'partialFit') return method === 'fit' ? saved : undefined;
+  // Earlier batches may still be waiting or training.
+  return (await batches.takeTurn?.(() => batches.latest, options.signal)) ?? saved;
 }
