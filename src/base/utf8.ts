@@ -1,7 +1,16 @@
-// Decodes UTF-8 for code that runs anywhere, also without `TextDecoder`, which Jest's jsdom environment lacks.
+// UTF-8 for code that runs anywhere, also without `TextDecoder` and `TextEncoder`, which Jest's jsdom environment lacks.
 import { attempt } from './attempt.ts';
 
 const decoder = typeof TextDecoder === 'undefined' ? undefined : /* @__PURE__ */ new TextDecoder();
+
+/** `text` must be well-formed, as that of `JSON.stringify` is. */
+export function encodeUtf8(text: string): Uint8Array {
+  if (typeof TextEncoder !== 'undefined') return new TextEncoder().encode(text);
+  const bytes = encodeURIComponent(text).match(/%..|./g) ?? [];
+  return Uint8Array.from(bytes, (byte) =>
+    byte.length === 1 ? byte.charCodeAt(0) : parseInt(byte.slice(1), 16),
+  );
+}
 
 /** Invalid bytes give U+FFFD; without `TextDecoder`, one for the whole text. */
 export function decodeUtf8(bytes: Uint8Array): string {

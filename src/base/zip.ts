@@ -18,9 +18,13 @@ function* computeChecksum(bytes: Uint8Array): Steps<number> {
   return file.crc;
 }
 
-/** `files`: texts and bytes by their paths. The result is that of fflate's `zipSync` without compression. */
+/**
+ * `files`: texts and bytes by their paths. The result is that of fflate's `zipSync` without compression. It ends with a
+ * comment of `commentBytes`, for the caller to fill.
+ */
 export function* createZip(
   files: Readonly<Record<string, string | Uint8Array>>,
+  commentBytes = 0,
 ): Steps<Uint8Array<ArrayBuffer>> {
   const parts: Uint8Array[] = [];
   const directory: number[] = [];
@@ -51,10 +55,10 @@ export function* createZip(
     count,
     ...split(directory.length),
     ...split(offset),
-    0,
+    commentBytes,
   );
   parts.push(Uint8Array.from([...directory, ...end]));
-  const zip = new Uint8Array(offset + parts.at(-1)!.length);
+  const zip = new Uint8Array(offset + parts.at(-1)!.length + commentBytes);
   let at = 0;
   for (const part of parts) {
     yield* forEachRange(part.length, 1 / 8, (first, last) =>

@@ -4,6 +4,8 @@ import { upgradeFacts } from '../../base/stored-names/facts.ts';
 import { SystemError } from '../../base/errors.ts';
 import { hashToHex } from '../../base/sha256.ts';
 import { sortClasses } from '../store/class-layout.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { cardKeys } from '../store/card-keys.ts';
 import type { NamedTensor } from '../store/tensors.ts';
 import { describeEarlyStop } from '../core/save/early-stop.ts';
 import { splitTargetsWith } from '../core/save/targets.ts';
@@ -130,6 +132,12 @@ export type Open = <P extends Prediction | bigint | TargetsPrediction = Predicti
   weights: ArrayBuffer | Uint8Array,
 ) => RowModel<P>;
 
+/** As `verifyChecksum` in src/base/checksum.ts, which needs Node. */
+function isDamaged({ checksum, ...content }: { readonly checksum?: unknown }): boolean {
+  if (checksum === undefined) return Object.keys(content).some((key) => !cardKeys.includes(key));
+  return checksum !== hashToHex(viewBytes(encodeUtf8(JSON.stringify(content))));
+}
+
 export const createOpener =
   (openers: ModelOpeners): Open =>
   (card, weights) => {
@@ -143,6 +151,13 @@ export const createOpener =
     if (modelHash !== undefined && modelHash !== hashToHex(viewBytes(weights))) {
       const rule = 'model.json and the weights are from different models';
       throw new SystemError('ERR_CHECKPOINT', `${rule}: fetch both again, without a cache`);
+    }
+    if ((modelHash !== undefined || 'checksum' in card) && isDamaged(card)) {
+      const rule = 'model.json was changed after it was saved';
+      throw new SystemError(
+        'ERR_CHECKPOINT',
+        `${rule}: pass it whole, with its keys in their order`,
+      );
     }
     const warning = describeEarlyStop('the model', {
       training: { ...training, nIter: training?.passes },

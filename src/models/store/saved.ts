@@ -7,7 +7,7 @@
 //   3  weights-HASH.safetensors becomes weights.safetensors
 import { readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { SystemError } from '../../base/errors.ts';
+import { rethrowRefusal, SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
@@ -59,7 +59,7 @@ async function removeStaleFiles(
 /** Calls `save` with the folder at `path`, or with undefined on hosts that do not see the folder of rank 0. */
 async function withFolder<T>(
   path: string,
-  group: HostGroup & { readonly permissionsFrom?: string | undefined },
+  group: HostGroup & SaveOptions,
   save: (destination: ModelDestination | undefined) => Promise<T>,
 ): Promise<T> {
   const what = msg`--out ${path}`;
@@ -111,7 +111,7 @@ export const saveModel = (
     const withDestination = isAddress(path)
       ? (await import('./remote-model.ts')).withBucket
       : withFolder;
-    return withDestination(path, { ...group, permissionsFrom }, async (destination) => {
+    return withDestination(path, { ...group, permissionsFrom, signal }, async (destination) => {
       const weights = await writeWeights(
         { ...group, idleHost },
         trained,
@@ -129,6 +129,7 @@ type Card = ReturnType<typeof parseCard>;
 async function readCard(directory: string): Promise<Card> {
   const path = join(directory, cardName);
   const text = await readFile(path, 'utf8').catch(async (cause: unknown) => {
+    rethrowRefusal(cause);
     if (await stat(join(directory, pipelineCardName)).catch(() => undefined))
       throw createLibraryOnlyError(directory, 'a pipeline');
     const { code = '', message } = cause as NodeJS.ErrnoException;

@@ -15,6 +15,7 @@ import { verifyStateFiles, writeStateFiles } from '../../../src/jobs/checkpoint/
 import { createPartsFolder, withPartsDestination } from '../../../src/jobs/checkpoint/storage.ts';
 import type { JobHooks, TrainJob } from '../../../src/jobs/job.ts';
 import { loadRecordings, saveRecording } from '../../../src/jobs/simulation/recording-files.ts';
+import { open } from '../../../src/models/anywhere/index.ts';
 import { loadModel } from '../../../src/models/store/saved.ts';
 import { readCard } from '../../../src/tools/dashboard/run-card.ts';
 import {
@@ -62,6 +63,11 @@ const inFolder = (
   tries: fewTries,
 });
 
+const asBytes = (create: () => Promise<object>): Kind => ({
+  write: async (folder) => writeFileSync(join(folder, 'zip'), await P.toBytes(await create())),
+  read: (folder) => P.load(readFileSync(join(folder, 'zip'))),
+});
+
 async function writeTwoStates(directory: string, hasParts: boolean): Promise<void> {
   const group = { arena, rank: 0, comm: singleHostComm };
   const part = { name: 'a', whole: 16, from: 0, bytes: 16, at: arena.allocate(16) };
@@ -100,6 +106,14 @@ const kinds: Readonly<Record<string, Kind>> = {
     write: async (folder) => (await fitRidge()).save(folder),
     read: (at) => loadModel(at, arena),
   },
+  'model in perpetuum/anywhere': {
+    write: async (folder) => (await fitRidge()).save(folder),
+    read: (folder) =>
+      open(
+        attempt(() => JSON.parse(readFileSync(join(folder, 'model.json'), 'utf8'))),
+        readFileSync(join(folder, 'weights.safetensors')),
+      ),
+  },
   'sharded model': {
     write: (folder) => withLimits(layouts.parts, () => saveFilled(folder, 1)),
     read: (folder) => loadModel(folder, arena),
@@ -120,6 +134,8 @@ const kinds: Readonly<Record<string, Kind>> = {
     for (const [id, vector] of X.entries()) await index.upsert(`${id}`, vector);
     return index;
   }, P.VectorIndex),
+  'bytes of a model': asBytes(fitRidge),
+  'bytes of a pipeline': { ...asBytes(fitPipeline), tries: 400 },
   checkpoint: checkpoint(false),
   'checkpoint with part files': checkpoint(true),
   'record of a launch': {

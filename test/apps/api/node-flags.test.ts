@@ -69,10 +69,18 @@ test('--permission: the flags of the deployment guide are enough', () => {
 });
 
 test('--permission: a refused call names its flag', async () => {
+  await checkRestricted([], { 'train()': 'ERR_CONFIG --allow-worker' });
   await withTableUrl((url) =>
     checkRestricted(['--allow-worker'], {
       [`P.readTable('${url}')`]: 'ERR_CONFIG --allow-net',
       [`P.load('${url.replace('127.0.0.1', 'localhost')}')`]: 'ERR_CONFIG --allow-net',
+      "P.readTable('../a.csv')": 'ERR_CONFIG --allow-fs-read',
+      "P.readTable('../*.csv')": 'ERR_CONFIG --allow-fs-read',
+      "P.load('../model')": 'ERR_CONFIG --allow-fs-read',
+      "P.convert('../model', 'model.onnx')": 'ERR_CONFIG --allow-fs-read',
+      "train({ warmStart: '../model' })": 'ERR_CONFIG --allow-fs-read',
+      "train({ out: '../model' })": 'ERR_CONFIG --allow-fs-write',
+      'train({ hosts: 2 })': 'ERR_CONFIG --allow-child-process',
     }),
   );
 });

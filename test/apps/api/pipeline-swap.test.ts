@@ -1,10 +1,12 @@
 // A reader finds a whole pipeline, old or new, while a save replaces it and after a save was killed.
-import fs, { cpSync, mkdtempSync, readdirSync } from 'node:fs';
+import fs, { cpSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
+import { runToCompletion } from '../../../src/base/steps.ts';
+import { createZip } from '../../../src/base/zip.ts';
 import {
   load,
   makePipeline,
@@ -92,7 +94,7 @@ test('a load that a save overtakes never mixes the parts of two pipelines', () =
     assert.is(await readVersion(out).finally(restore), 1);
   }));
 
-test('parts that were not saved together are refused', () =>
+test('parts that were not saved together are refused, in a folder and as bytes', () =>
   withFolder(async (folder) => {
     const [older, newer] = [join(folder, 'older'), join(folder, 'newer')];
     const fitSteps = (shift: number) =>
@@ -106,10 +108,17 @@ test('parts that were not saved together are refused', () =>
       const mixed = mkdtempSync(join(folder, 'mixed'));
       cpSync(older, mixed, { recursive: true });
       change(mixed);
-      await assertRefused(() => load(mixed), 'not saved together', 'ERR_CHECKPOINT');
+      const names = readdirSync(mixed, { recursive: true, encoding: 'utf8' });
+      const files = names
+        .filter((name) => name.includes('.'))
+        .map((name) => [name.replaceAll(sep, '/'), readFileSync(join(mixed, name))]);
+      for (const saved of [mixed, runToCompletion(createZip(Object.fromEntries(files)))])
+        await assertRefused(() => load(saved), 'not saved together', 'ERR_CHECKPOINT');
     };
     for (const entry of ['pipeline.json', 'step', 'model', 'model/step', 'model/model'])
       await refuse((mixed) => cpSync(join(newer, entry), join(mixed, entry), { recursive: true }));
+    // The card of an earlier release is still there.
+    await refuse((mixed) => writeFileSync(join(mixed, 'pipeline.json'), '{"format":1}'));
   }));
 
 test.run();

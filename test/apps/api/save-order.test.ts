@@ -117,7 +117,7 @@ test('saves to a bucket take effect in the order of their calls', async () => {
   ).finally(() => server.close());
 });
 
-for (const method of ['GET']) {
+for (const method of ['GET', 'PUT']) {
   test(`a save that waits for a bucket follows its signal (${method})`, async () => {
     const [server, stop] = [await serveFiles(), new AbortController()];
     const [older, newer] = await createVersions(kinds.model);

@@ -26,9 +26,9 @@ const completeRow = { ...row, income: 3100 };
  * people write them: dates, durations, units, decimal commas.
  */
 const files = [
-  ['anywhere.js', 45_100, 'neighbours'],
-  ['anywhere-nets.js', 28_900, 'dnn'],
-  ['anywhere-tables.js', 28_600, 'logistic'],
+  ['anywhere.js', 45_600, 'neighbours'],
+  ['anywhere-nets.js', 29_400, 'dnn'],
+  ['anywhere-tables.js', 29_100, 'logistic'],
 ] as const;
 
 for (const [name, most, saved] of files) {
@@ -109,12 +109,12 @@ test('an invalid or truncated model file throws ERR_CHECKPOINT', () => {
 
 test('custom algorithms and custom layers require the full library', () => {
   const [card, weights] = [readCard('logistic'), readWeights('logistic')];
-  const own = { ...card, facts: { ...card.facts, program: 'ridge.mjs' } };
+  const own = { ...card, checksum: undefined, facts: { ...card.facts, program: 'ridge.mjs' } };
   assert.match(
     refused(() => openAny(own, weights)),
     /^ERR_CONFIG .* use .* perpetuum predict/,
   );
-  const net = readCard('dnn');
+  const { checksum: _, ...net } = readCard('dnn');
   const layers = { ...net, facts: { ...net.facts, layers: '4, own swish', kernels: 'data:,' } };
   assert.match(
     refused(() => openAny(layers, readWeights('dnn'))),

@@ -1,4 +1,5 @@
 // A model as bytes: its saved folder as a zip file without compression. Unpacked, it is a model for the command line.
+// The comment at its end is the SHA-256 of all bytes before it. Releases up to 2.0 wrote none.
 import { createHash } from 'node:crypto';
 import { isFloat32Array, isInt32Array, isUint8Array } from '../../../base/built-ins.ts';
 import { attempt } from '../../../base/attempt.ts';
@@ -12,10 +13,12 @@ import { parseCard, readCardMetadata } from '../../../models/store/card.ts';
 import { pipelineCardName } from '../../../models/store/library-models.ts';
 import { cardName, weightsName } from '../../../models/store/model-folder.ts';
 import {
-  listPipelineParts,
-  PipelineModel,
+  createPartCheck,
+  formatPipelineCard,
   parsePipelineCard,
-} from '../pipelines/pipeline-model.ts';
+  type PartCheck,
+} from '../pipelines/pipeline-card.ts';
+import { listPipelineParts, PipelineModel } from '../pipelines/pipeline-model.ts';
 import { findFitted, restoreFitted, serializeFitted, type Fitted } from './fitted.ts';
 import type { ModelSource } from './model-source.ts';
 import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts';
@@ -24,17 +27,22 @@ import { forEachRange, type Steps } from '../../../base/steps.ts';
 import { readZip } from '../../../base/zip-entries.ts';
 import { runMethod } from '../calls/life-cycle.ts';
 
+/** In hexadecimal digits. */
+const hashLength = 64;
+
 type Files = Readonly<Record<string, string | Uint8Array>>;
 
 async function collectFiles(model: object, signal: AbortSignal | undefined): Promise<Files> {
   if (model instanceof PipelineModel) {
-    const { parts, card } = listPipelineParts(model);
-    const files: Record<string, string | Uint8Array> = { [pipelineCardName]: card };
+    const { parts, fields } = listPipelineParts(model);
+    const files: Record<string, string | Uint8Array> = {};
+    const partCards = new Map<string, string>();
     for (const [name, part] of parts) {
-      for (const [path, file] of Object.entries(await collectFiles(part, signal)))
-        files[`${name}/${path}`] = file;
+      const own = await collectFiles(part, signal);
+      partCards.set(name, (own[pipelineCardName] ?? own[cardName]) as string);
+      for (const [path, file] of Object.entries(own)) files[`${name}/${path}`] = file;
     }
-    return files;
+    return { [pipelineCardName]: formatPipelineCard(fields, partCards), ...files };
   }
   const fitted = findFitted(model);
   if (fitted === undefined || 'program' in fitted.facts)
@@ -69,7 +77,11 @@ export function toBytes(
   return runMethod(args, async ([model, ...extra]) => {
     const { signal } = readAbortOptions('toBytes', extra);
     const files = await collectFiles(model, signal);
-    return runCooperatively((await import('../../../base/zip.ts')).createZip(files), signal);
+    const { createZip } = await import('../../../base/zip.ts');
+    const zip = await runCooperatively(createZip(files, hashLength), signal);
+    const hash = await runCooperatively(hashBytes(zip.subarray(0, -hashLength)), signal);
+    zip.set(new TextEncoder().encode(hash), zip.length - hashLength);
+    return zip;
   });
 }
 
@@ -92,13 +104,28 @@ function* hashBytes(bytes: Uint8Array): Steps<string> {
   return hash.digest('hex');
 }
 
+/** @throws ERR_CHECKPOINT */
+function* verifyZip(zip: Uint8Array): Steps {
+  // The end record of a zip file begins with this signature, and ends with the length of the comment.
+  const end = zip.subarray(-22);
+  const hasNoComment =
+    decode(end.subarray(0, 4)) === 'PK\x05\x06' && end[20] === 0 && end[21] === 0;
+  if (hasNoComment) return;
+  const hash = yield* hashBytes(zip.subarray(0, -hashLength));
+  if (hash !== decode(zip.subarray(-hashLength))) throwDamaged();
+}
+
 async function readFitted(
   text: Uint8Array | undefined,
   weights: Uint8Array | undefined,
-  signal: AbortSignal | undefined,
+  {
+    signal,
+    check,
+  }: { readonly signal: AbortSignal | undefined; readonly check: PartCheck | undefined },
 ): Promise<Fitted> {
   if (text === undefined || weights === undefined) throwDamaged();
-  const { card, sealed } = parseCard(name, decode(text));
+  const { card, sealed, checksum } = parseCard(name, decode(text));
+  check?.({ checksum, version: card.version });
   if (!sealed || (await runCooperatively(hashBytes(weights), signal)) !== card.modelHash)
     throwDamaged();
   const copies: Steps[] = [];
@@ -132,15 +159,22 @@ export async function openBytes(
   // The caller may reuse its array once the call has returned.
   const copy = new Uint8Array(isUint8Array(bytes) ? bytes : bytes.slice(0));
   await yieldIfDue();
+  await runCooperatively(verifyZip(copy), signal);
   const files = attempt(() => readZip(copy)) ?? throwDamaged();
-  const open = (folder: string): ModelSource => ({
+  const readCard = (folder: string) => {
+    const text = files[folder + pipelineCardName];
+    return text && parsePipelineCard(name, () => decode(text));
+  };
+  const open = (folder: string, check?: PartCheck): ModelSource => ({
     name,
     readPipelineCard() {
-      const card = files[folder + pipelineCardName];
-      return card && parsePipelineCard(name, () => decode(card));
+      const card = readCard(folder);
+      if (card !== undefined) check?.(card);
+      return card;
     },
-    selectPart: (part) => open(`${folder}${part}/`),
-    readFitted: () => readFitted(files[folder + cardName], files[folder + weightsName], signal),
+    selectPart: (part) => open(`${folder}${part}/`, createPartCheck(name, readCard(folder)!, part)),
+    readFitted: () =>
+      readFitted(files[folder + cardName], files[folder + weightsName], { signal, check }),
   });
   return open('');
 }

@@ -55,11 +55,16 @@ export type PartCheck = (found: {
   readonly version?: string;
 }) => void;
 
+/** The releases that wrote format 1. */
+const isOlderRelease = (version: string) => /^([01]|2\.0)\./.test(version);
+
 /** Refuses a part that was not saved together with `card`. `source`: the pipeline, for messages. */
 export const createPartCheck =
   (source: string, { parts }: PipelineCard, part: string): PartCheck =>
-  ({ checksum }) => {
-    if (parts === undefined || checksum === parts[part]) return;
+  ({ checksum, version }) => {
+    // A card of format 1 names no part, but cannot belong to one of a later release.
+    const isOlder = version === undefined ? checksum === undefined : isOlderRelease(version);
+    if (parts === undefined ? isOlder : checksum === parts[part]) return;
     const rule = `${source}: ${part}/ and ${pipelineCardName} were not saved together`;
     throw new SystemError('ERR_CHECKPOINT', `${rule}\ncopy the whole pipeline, or save it again`);
   };

@@ -62,8 +62,6 @@ import type { RowOptions } from '../../../models/anywhere/row-model.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { runMethod } from '../calls/life-cycle.ts';
 
-export { parsePipelineCard };
-
 /** The fitted last part of a pipeline. */
 export type FinalModel<Output, Y, P> = {
   predict(X: Output): Promise<P[]>;
