@@ -78,6 +78,9 @@ async function imputeMissing(
   await session.steps(steps);
 }
 
+const listImputedFields = (cells: readonly FeatureTally[], rows: number): number[] =>
+  cells.flatMap(({ feature, count }) => ('mean' in feature && count < rows ? feature.at : []));
+
 /** Applies tf-idf weights to the word counts. */
 async function applyTfIdf(session: Session, { blocks }: LoadedRows, { features }: Schema) {
   for (const feature of features) {
@@ -396,6 +399,7 @@ async function readRows(
     classes: labelling.classes,
     ...pickUnknownClasses(labelling),
     ...omitUndefined({ remainderColumns: listRemainderColumns(schema, options) }),
+    ...(!plain && { imputedFields: listImputedFields(cells, rows) }),
     columnNames: plain && !schema.named ? [] : columnNames(schema),
     schema,
     ...(checks && (await findInvalidRows(session, parsed, { ...training, probes, checks }))),

@@ -251,6 +251,8 @@ export type Samples = LabelScaling & {
   readonly exposureColumn?: number;
   /** The same for the base margins, if they were columns. */
   readonly marginColumns?: readonly number[];
+  /** For a table: the positions (`at`) of the features in which missing cells were given the mean. */
+  readonly imputedFields?: readonly number[];
   /** The base margins were subtracted from the labels, so the model must not choose a link function, nor add `offsets` to its scores. */
   readonly hasResidualLabels?: true;
   /** The 0-based position of each row in its source, if rows of weight 0 were dropped and this host has all others, or after `numberRows`. */

@@ -28,6 +28,7 @@ import { estimateBufferBytes } from '../core/train/size-estimate.ts';
 import { findTensor, viewFloats } from '../core/warm-start/axes.ts';
 import { copyFloats } from '../core/warm-start/open-scales.ts';
 import { checkShape } from '../core/warm-start/warm-start-checks.ts';
+import { addImputedVariance, countImputedRows, removeImputedVariance } from './imputed.ts';
 import {
   listColumnKinds,
   options,
@@ -72,6 +73,13 @@ function viewStatistics(arena: Arena, model: Saved): Statistics {
   };
   return undoRangeFactors(stored, copyFloats(arena, model, 'rangeFactors'));
 }
+
+/** The statistics of the rows as they were read, to which a warm start adds its own. */
+const viewObservedStatistics = (arena: Arena, model: Saved): Statistics =>
+  removeImputedVariance(model.facts, viewStatistics(arena, model), {
+    imputedRows: copyFloats(arena, model, 'imputedRows'),
+    absentRows: copyFloats(arena, model, 'absentRows'),
+  });
 
 /** Each partition clears and adds the sums of all classes, so wide sparse data gets few. */
 const countWidePartitions = (data: Samples) =>
@@ -230,7 +238,7 @@ async function train(session: Session, request: Request): Promise<FitResult<Baye
   const { sums: cells, negativeColumn } = result.buffers;
   if (negativeColumn[0]! >= 0) refuseNegative(data, negativeColumn[0]!);
   const absentRows = countAbsentRows(arena, request);
-  if (from) addSaved(cells, from, viewStatistics(arena, from), absentRows);
+  if (from) addSaved(cells, from, viewObservedStatistics(arena, from), absentRows);
   const { classCounts, sums, variances, factors } = splitSums(cells, reading, data.columns);
   const [kinds, shape] = [listColumnKinds(data, distribution), [reading.K, data.columns]];
   const facts = {
@@ -244,6 +252,9 @@ async function train(session: Session, request: Request): Promise<FitResult<Baye
     hasUnits: data.schema !== undefined,
     ...(factors.length > 0 && { hasRangeFactors: true as const }),
   };
+  const saved = from ? copyFloats(arena, from, 'imputedRows') : new Float32Array();
+  const imputedRows = await countImputedRows(session, data, { kinds, saved });
+  addImputedVariance(facts, { sums, variances, kinds }, { imputedRows, absentRows });
   const stats = undoRangeFactors({ sums, variances, kinds }, factors);
   return {
     run: result,
@@ -251,7 +262,7 @@ async function train(session: Session, request: Request): Promise<FitResult<Baye
     tensors: [
       { name: 'sums', shape, at: storeFloats(arena, sums) },
       { name: 'kinds', shape: [data.columns], at: allocateIntegers(arena, kinds), type: 'I32' },
-      ...Object.entries({ variances, absentRows })
+      ...Object.entries({ variances, absentRows, imputedRows })
         .filter(([, values]) => values.length > 0)
         .map(([name, values]) => ({ name, shape, at: storeFloats(arena, values) })),
       ...(factors.length > 0
@@ -325,6 +336,7 @@ export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
       sums: { column: 1 },
       variances: { column: 1 },
       absentRows: { column: 1 },
+      imputedRows: { column: 1 },
       rangeFactors: { column: 0, initial: 1 },
     },
   }),

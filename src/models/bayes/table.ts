@@ -41,7 +41,10 @@ const impossible = -1e30;
 const minAlpha = 1e-10;
 
 /** The variance of each Gaussian column over all classes; 0 for the other columns. */
-function poolVariances({ classCounts, features }: BayesFacts, stats: Statistics): Float64Array {
+export function poolVariances(
+  { classCounts, features }: Pick<BayesFacts, 'classCounts' | 'features'>,
+  stats: Statistics,
+): Float64Array {
   const { sums, variances, kinds } = stats;
   const [total, pooled] = [sumBy(classCounts), new Float64Array(features)];
   for (let j = 0; j < features; j++) {

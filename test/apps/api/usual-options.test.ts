@@ -340,6 +340,25 @@ test('naive Bayes has the estimates of its training rows, also far from zero', a
   );
 });
 
+test('naive Bayes counts a missing number with the variance of its column, also in an update', async () => {
+  // The filled cells have the mean 10 and the variance 2.5, in either half of the rows.
+  const rows = upTo(80).map((i) => ({
+    size: (i % 7) + 3 * (i % 2),
+    late: [9, 8, 11, 12][i % 40] ?? null,
+    kind: 'ab'[i % 2],
+  }));
+  const estimator = new P.GaussianNB(one);
+  const first = await estimator.fit(rows.slice(0, 40), 'kind');
+  const updated = await estimator.clone({ warmStart: first }).fit(rows.slice(40), 'kind');
+  for (const model of [await estimator.fit(rows, 'kind'), updated])
+    allClose(
+      model.var.map((variances) => variances[1]!),
+      [0.1 * 1 + 0.9 * 2.5, 0.1 * 4 + 0.9 * 2.5],
+      1e-4,
+      'variances',
+    );
+});
+
 test('a network learns from batches of partialFit', async () => {
   const classifier = new P.MLPClassifier({ ...one, hiddenLayerSizes: [8], learningRateInit: 0.02 });
   const regressor = new P.MLPRegressor({ ...one, hiddenLayerSizes: [8], learningRateInit: 0.02 });
