@@ -2,6 +2,7 @@
 // to converge is a result: neither belongs here.
 import { isDate, isError } from './built-ins.ts';
 import {
+  boundLength,
   formatMessage,
   joinMessages,
   msg,
@@ -83,7 +84,7 @@ export class SystemError extends Error {
   readonly threads: number | undefined;
 
   constructor(code: ErrorCode, message: Message, options?: ErrorOptions & ErrorDetails) {
-    super(formatMessage(message), options);
+    super(boundLength(formatMessage(message)), options);
     sourceMessages.set(this, { source: message, text: this.message });
     this.name = 'SystemError';
     this.code = code;
@@ -109,7 +110,7 @@ export function getMessage(thrown: unknown): Message {
 
 function setMessage(error: SystemError, source: Message, wording?: Wording): SystemError {
   const { message, stack } = error;
-  const text = formatMessage(source, wording);
+  const text = boundLength(formatMessage(source, wording));
   sourceMessages.set(error, { source, text });
   error.message = text;
   if (stack !== undefined) error.stack = stack.replace(message, () => text);

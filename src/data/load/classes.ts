@@ -1,6 +1,6 @@
 // Turns label texts into class numbers. Each block numbers its labels in order of appearance. Classes have a fixed
 // order, so each block's numbers are remapped.
-import { msg, type Message } from '../../base/message.ts';
+import { msg, withCode, type Message } from '../../base/message.ts';
 import { addClassNames, areNumbers, toClassKey } from '../cells/class-order.ts';
 import { isMissingLabel } from '../missing.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
@@ -41,7 +41,14 @@ export function buildClassMap(
   }
   const toTarget = (text: string | undefined) => targetByLabel.get(text) ?? -1;
   const warnings =
-    unknown.length === 0 ? [] : [`labels not in the training set: ${formatTruncatedList(unknown)}`];
+    unknown.length === 0
+      ? []
+      : [
+          withCode(
+            'UNKNOWN_CATEGORY',
+            `labels not in the training set: ${formatTruncatedList(unknown)}`,
+          ),
+        ];
   return { classes: known ?? classes, toTarget, unknown, unknownClasses, warnings };
 }
 

@@ -5,7 +5,7 @@
 //   --exposure COLUMN   → Samples.offsets, its logarithm. The column stays, zeroed: predictions read it in later data.
 //   --base-margin COLUMNS → Samples.offsets, likewise. In later data a missing cell is NaN, which predictions refuse.
 import { SystemError, throwConfigError } from '../../base/errors.ts';
-import { msg, type Message } from '../../base/message.ts';
+import { msg, withCode, type Message } from '../../base/message.ts';
 import {
   allocateRowValues,
   interleaveColumns,
@@ -123,7 +123,10 @@ export async function checkWeights(
   if (positive === 0) {
     throw new SystemError('ERR_DATA', msg`--sample-weight ${name}: ${allZeroRule}`);
   }
-  const warnings = message === undefined ? [] : [msg`${message}, and such rows are dropped`];
+  const warnings =
+    message === undefined
+      ? []
+      : [withCode('SKIPPED_ROWS', msg`${message}, and such rows are dropped`)];
   return { rows, dropped: data.rows - positive, warnings };
 }
 

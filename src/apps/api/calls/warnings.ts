@@ -4,6 +4,7 @@ import { isError, isPromise } from '../../../base/built-ins.ts';
 import { limits } from '../../../base/limits.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { callContexts, findListener, findRootCall, type Call, type Listener } from './context.ts';
+import { adaptToFolds } from './fold-messages.ts';
 import type { Warning, WarningCode, WarningHandler } from './warning-types.ts';
 
 const warnedInProcess = new Set<string>();
@@ -38,7 +39,9 @@ function notify({ onWarning, owner, outer }: Listener, warning: Warning): void {
  * @throws the error of the handler
  */
 export function warn(text: string, code: WarningCode): void {
-  const message = boundLength(text);
+  const warning = adaptToFolds({ code, message: text });
+  if (warning === undefined) return;
+  const message = boundLength(warning.message);
   const listener = findListener();
   if (listener === undefined) {
     if (remember(warnedInProcess, message))

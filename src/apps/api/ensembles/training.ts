@@ -281,10 +281,10 @@ function* createCountedFolds(
   const { cv, shuffle, gap, randomState, signal } = params;
   const options = { cv, shuffle, gap, randomState, signal } as FoldOptions;
   if (typeof cv === 'object' || !targets.includes(NaN))
-    return yield* createFolds(estimator, { X, y, metadata, order }, options);
+    return yield* createFolds(estimator, { X, y, metadata, order, isQuiet: true }, options);
   const kept = listIndices(targets.length).filter((row) => !Number.isNaN(targets[row]));
   const part = yield* selectPart({ X, y, metadata }, kept);
-  const folds = yield* createFolds(estimator, { ...part, order }, options);
+  const folds = yield* createFolds(estimator, { ...part, order, isQuiet: true }, options);
   const restore = (rows: Int32Array) => rows.map((row) => kept[row]!);
   const splits = folds.splits.map((split) => ({
     ...(split.counts && { counts: split.counts }),
@@ -347,9 +347,14 @@ export async function* iterateFolds(
     const { train, test } = await runCooperatively(folds.select(fold, isPrivate), own);
     const division = divideMembers(fitted, X, { ...params, signal: own });
     const results = await mapSideBySide(parts.length, division, async (m, share) => {
-      const model = isTrainable[fold] ? await fitPart(parts[m]!, train, share) : fullModels[m]!;
+      const model = isTrainable[fold]
+        ? await folds.runOn(fold, 'train', () => fitPart(parts[m]!, train, share))
+        : fullModels[m]!;
       const rows = { X: test.X, metadata: test.metadata, signal: share };
-      return { model, outputs: await predict?.(model, m, rows) };
+      return {
+        model,
+        outputs: predict && (await folds.runOn(fold, 'holdout', () => predict(model, m, rows))),
+      };
     });
     const [models, outputs] = [results.map((one) => one.model), results.map((one) => one.outputs)];
     return { models, outputs, ...test, rows: holdout, counts: counts?.holdout };

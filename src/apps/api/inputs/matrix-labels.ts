@@ -1,4 +1,5 @@
 // Converts the labels of a matrix to targets, in steps. The rules of labels.ts see only the distinct labels.
+import { withCode } from '../../../base/message.ts';
 import { isInt32Array } from '../../../base/built-ins.ts';
 import { forEachRange, type Steps } from '../../../base/steps.ts';
 import { configError } from '../../../base/errors.ts';
@@ -115,7 +116,7 @@ export function* findLabelledRows(lists: readonly ScannedLabels[], count: number
   if (kept === 0) throw configError('y must have labels', `only missing values (${count})`);
   const warning =
     dropped === 1 ? 'dropped 1 row with no label' : `dropped ${dropped} rows with no label`;
-  return { kept: rows.subarray(0, kept), warnings: [warning] };
+  return { kept: rows.subarray(0, kept), warnings: [withCode('SKIPPED_ROWS', warning)] };
 }
 
 type ModelOptions = Pick<SamplesOptions, 'like' | 'extend' | 'keepsLabelTexts'>;

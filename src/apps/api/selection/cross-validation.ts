@@ -84,11 +84,13 @@ async function mapFolds<Fitted extends Evaluated, T>(
     X,
     y,
     keepsRows,
+    isQuiet,
   }: {
     readonly model: AnyEstimator;
     readonly X: unknown;
     readonly y: Target | undefined;
     readonly keepsRows?: boolean;
+    readonly isQuiet?: boolean;
   },
   options: FoldOptions & { readonly scoring?: unknown },
   use: (fold: FittedFold<Fitted>, index: number, signal: AbortSignal | undefined) => Promise<T>,
@@ -101,7 +103,7 @@ async function mapFolds<Fitted extends Evaluated, T>(
     { X, y, signal, isPrivate: areRowsPrivate(model, options) },
     (rows, labels) =>
       drawFolds([model, rows], options, (order) =>
-        createFolds(model, { X: rows, y: labels, keepsRows, order }, rules),
+        createFolds(model, { X: rows, y: labels, keepsRows, isQuiet, order }, rules),
       ),
   );
   const threads = toThreadCount(options.nJobs);
@@ -265,8 +267,8 @@ export function crossValPredict<
     const { folds, results } = await mapFolds(
       { model, X, y, keepsRows: true },
       resolved,
-      async ({ fitted, test }, _, signal) => ({
-        rows: await callMethod(fitted, method, { ...test, signal }),
+      async ({ fitted, test, runOn }, _, signal) => ({
+        rows: await runOn('holdout', () => callMethod(fitted, method, { ...test, signal })),
         classes: (fitted as { readonly classes?: readonly ClassLabel[] }).classes ?? [],
       }),
     );

@@ -51,6 +51,7 @@ import { dealCases } from '../../../models/core/holdout/divide-counts.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { findIndices } from '../../../base/lists.ts';
 import { groupAggregates } from '../../../models/splits/copies.ts';
+import { runOnFoldSide } from '../calls/fold-messages.ts';
 import { warn } from '../calls/warnings.ts';
 
 /** An estimator that can be cross-validated and tuned: a class of the library except `MatrixFactorization`, a pipeline, or your own object. */
@@ -209,6 +210,8 @@ type FoldRows = RowSubset & {
   readonly metadata?: MetadataOptions | undefined;
   /** No row may be on both sides of a fold, as the counts of an aggregated table otherwise are. */
   readonly keepsRows?: boolean | undefined;
+  /** No fold warns about the data, since another fit of the call does. */
+  readonly isQuiet?: boolean | undefined;
 } & Pick<RowAttributes, 'order'>;
 
 /** One side of a fold. */
@@ -239,14 +242,53 @@ export type FittedFold<Fitted> = {
   readonly positive: unknown;
   /** The training rows, with their weights for scoring. `isPrivate`: no user's code gets them. */
   selectTrain(isPrivate: boolean): Steps<FoldPart>;
+  /** Runs calls on the rows of one side: see `runOnFoldSide`. */
+  runOn<T>(side: Side, body: () => Promise<T>): Promise<T>;
 };
 
 type FoldCall = Readonly<Record<'train' | 'test', FoldPart>> & Pick<FitOptions, 'signal'>;
 
+type Fittable<Fitted> = { fit(...data: never): Promise<Fitted> };
+
+/** What the fit of one fold needs of its cross-validation. `metadata`: that of all rows, for scoring. */
+type FoldContext = Pick<FittedFold<unknown>, 'positive' | 'runOn'> & {
+  readonly options: FoldOptions;
+  readonly title: string;
+  readonly metadata: RowMetadata;
+  selectTrain(metadata: RowMetadata, isPrivate: boolean): Steps<FoldPart>;
+  /** See `fitSingleClass`. */
+  fitConstant(): Promise<unknown> | undefined;
+};
+
+async function fitFold<Fitted>(
+  model: Fittable<Fitted>,
+  { train, test, signal }: FoldCall,
+  { options, positive, runOn, ...fold }: FoldContext,
+): Promise<FittedFold<Fitted>> {
+  throwIfAborted(options.signal, 'the cross-validation was aborted');
+  const startMs = performance.now();
+  let { metadata } = fold;
+  const fitting = runOn('train', () => fitOnPart<Fitted>(model, train, signal));
+  const fitted = await fitting.catch((error: unknown) => {
+    const isRefusal = error instanceof SystemError && /DATA|CONFIG/.test(error.code);
+    const constant = isRefusal && fold.fitConstant();
+    if (!constant) throw error;
+    // A constant has no raw score.
+    metadata = omitOffsets(metadata);
+    test = { ...test, metadata: omitOffsets(test.metadata) };
+    return constant as Promise<Fitted>;
+  });
+  const fitTime = (performance.now() - startMs) / 1000;
+  // oxlint-disable-next-line no-console -- the caller asked for it, and browsers have no stderr
+  if (options.verbose) console.error(`${fold.title}: ${fitTime.toFixed(2)} s`);
+  const selectTrain = (isPrivate: boolean) => fold.selectTrain(metadata, isPrivate);
+  return { fitted, fitTime, test, positive, selectTrain, runOn };
+}
+
 /** The folds of a cross-validation. */
 export function* createFolds(
   estimator: { readonly params: unknown },
-  { X, y, metadata = {}, keepsRows, order }: FoldRows,
+  { X, y, metadata = {}, keepsRows, isQuiet, order }: FoldRows,
   options: FoldOptions,
 ) {
   const labels = yield* readLabels(X, y);
@@ -270,12 +312,22 @@ export function* createFolds(
     const sampleWeight = splits[fold]!.counts?.[side];
     return sampleWeight ? { ...part, metadata: { ...part.metadata, sampleWeight } } : part;
   }
+  // Folds in the order of time have all rows only in the last.
+  const runOn = <T>(fold: number, side: Side, body: () => Promise<T>) =>
+    runOnFoldSide(
+      {
+        locate: (row) => splits[fold]![side][row],
+        warnsOfData: !isQuiet && fold === splits.length - 1,
+      },
+      body,
+    );
   const named = findNamedPositive(estimator);
   const open = named === undefined ? labels : undefined;
   const common = open && (yield* findCommonPositive(open, splits, values.weights));
   const classLabels = positiveOption === undefined ? undefined : labels;
   return {
     splits,
+    runOn,
     /** All rows, without columns that only the options name, and their metadata for a fit. */
     rows: { X: features, y, metadata: given },
     /** The labels of all rows, if the estimator is a classifier. */
@@ -288,29 +340,15 @@ export function* createFolds(
       return { train, test: yield* select(fold, 'holdout', all, isPrivate) };
     },
     /** Fits a model to the training rows of a fold. */
-    async fit<Fitted>(
-      model: { fit(...data: never): Promise<Fitted> },
-      fold: number,
-      { train, test, signal }: FoldCall,
-    ): Promise<FittedFold<Fitted>> {
-      throwIfAborted(options.signal, 'the cross-validation was aborted');
-      const startMs = performance.now();
-      let scored: RowMetadata = all;
-      const fitted = await fitOnPart<Fitted>(model, train, signal).catch((error: unknown) => {
-        const isRefusal = error instanceof SystemError && /DATA|CONFIG/.test(error.code);
-        const constant =
-          isRefusal && classLabels && fitSingleClass(X, y!, classLabels, splits[fold]!);
-        if (!constant) throw error;
-        // A constant has no raw score.
-        [scored, test] = [omitOffsets(all), { ...test, metadata: omitOffsets(test.metadata) }];
-        return constant as Promise<Fitted>;
-      });
-      const fitTime = (performance.now() - startMs) / 1000;
-      if (options.verbose)
-        // oxlint-disable-next-line no-console -- the caller asked for it, and browsers have no stderr
-        console.error(`Fold ${fold + 1}/${splits.length}: ${fitTime.toFixed(2)} s`);
-      const selectTrain = (isPrivate: boolean) => select(fold, 'train', scored, isPrivate);
-      return { fitted, fitTime, test, selectTrain, positive: named ?? common?.label };
-    },
+    fit: <Fitted>(model: Fittable<Fitted>, fold: number, call: FoldCall) =>
+      fitFold(model, call, {
+        options,
+        title: `Fold ${fold + 1}/${splits.length}`,
+        metadata: all,
+        positive: named ?? common?.label,
+        runOn: (side, body) => runOn(fold, side, body),
+        selectTrain: (source, isPrivate) => select(fold, 'train', source, isPrivate),
+        fitConstant: () => classLabels && fitSingleClass(X, y!, classLabels, splits[fold]!),
+      }),
   };
 }

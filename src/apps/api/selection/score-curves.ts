@@ -79,11 +79,12 @@ function scorePoints(
       createFolds(model, { X: rows, y: labels, keepsRows: true, order }, rules),
     );
     const scores: CurveScores = { trainScores: [], testScores: [] };
-    for (const point of await runCooperatively(plan(splits, classLabels), signal)) {
+    const points = await runCooperatively(plan(splits, classLabels), signal);
+    for (const point of points) {
       const { changes } = point;
       const estimator = changes ? (model.clone(changes as never) as AnyEstimator) : model;
       const folds = await scoreFolds(
-        { model: estimator, X: rows, y: labels },
+        { model: estimator, X: rows, y: labels, isQuiet: point !== points.at(-1) },
         {
           ...others,
           cv: toFoldSource(point.splits),

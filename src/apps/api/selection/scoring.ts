@@ -322,14 +322,14 @@ export async function scoreFold(
   }: ScoreRequest & { readonly returnTrainScore?: boolean },
 ): Promise<FoldResult> {
   const [startMs, request] = [performance.now(), { scoring, isAlone, positive, signal }];
-  const test = await scorePart(fitted, parts.test, request);
+  const test = await parts.runOn('holdout', () => scorePart(fitted, parts.test, request));
   warnOfUndefinedScores(test, scoring);
   const scoreTime = (performance.now() - startMs) / 1000;
   const isPrivate =
     briefScorers.has(fitted) &&
     listScores(scoring).every(({ metric }) => typeof metric !== 'function');
-  const train = returnTrainScore
-    ? await scorePart(fitted, await runCooperatively(parts.selectTrain(isPrivate), signal), request)
-    : undefined;
+  const scoreTrain = async () =>
+    scorePart(fitted, await runCooperatively(parts.selectTrain(isPrivate), signal), request);
+  const train = returnTrainScore ? await parts.runOn('train', scoreTrain) : undefined;
   return { test, train, fitTime, scoreTime };
 }

@@ -201,7 +201,7 @@ async function searchRows<Params, Fitted>(
   const { candidates, space } = listUnionCandidates(readSpaces(model, call.space), sampling);
   const trialsByCandidate = new Map(candidates.map((params) => [params, [] as FoldResult[]]));
   const folds = await drawFolds([model, X], options, (order) =>
-    createFolds(model, { X, y, metadata, order }, options),
+    createFolds(model, { X, y, metadata, order, isQuiet: call.refit !== false }, options),
   );
   const trialCount = candidates.length * folds.splits.length;
   const { lanes, settings, refitSettings } = planTrials(model, X, trialCount, options);

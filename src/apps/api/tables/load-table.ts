@@ -13,7 +13,7 @@ export const tableName = 'rows';
 
 /** Converts messages about lines of a file to messages about the caller's rows. */
 function toRowWording(text: string): string {
-  return text.replace(/^.*?rows:(\d+):\d+: /, (_, line) => {
+  return text.replace(/^.*?rows:(\d+)(?::\d+)?: /, (_, line) => {
     // The first line has the names of the columns.
     return Number(line) === 1 ? 'rows: ' : `rows[${Number(line) - 2}]: `;
   });
