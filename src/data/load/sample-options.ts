@@ -31,8 +31,8 @@ export type SamplesOptions = LoadOptions &
     readonly labels?: Labelling | undefined;
     /** CSV, with `like`: predictions are compared with the labels, so rows without one are left out. */
     readonly compared?: boolean | undefined;
-    /** CSV, with `like`: a split has taken the rows from the table that the model was trained on (../table/strays.ts). */
-    readonly isSplitPart?: boolean | undefined;
+    /** CSV, with `like`: the predictions are part of an evaluation, so cells are read as in training (../table/strays.ts). */
+    readonly isEvaluation?: boolean | undefined;
     /** CSV, with `like`: a row that the model cannot predict is listed in `invalidRows`. By default it is an error. */
     readonly keepsInvalidRows?: boolean | undefined;
     /** CSV, with `like`: also drop notes and totals below the table. By default every line gets a prediction. */
@@ -123,8 +123,8 @@ export const isForTraining = ({ like, extend }: Pick<SamplesOptions, 'like' | 'e
 
 /** True if each row must be readable. Rows that are scored or trained on may be as untidy as a training set. */
 export const isForPrediction = (
-  options: Pick<SamplesOptions, 'like' | 'extend' | 'compared' | 'isSplitPart'>,
-): boolean => !isForTraining(options) && !options.compared && !options.isSplitPart;
+  options: Pick<SamplesOptions, 'like' | 'extend' | 'compared' | 'isEvaluation'>,
+): boolean => !isForTraining(options) && !options.compared && !options.isEvaluation;
 
 export type LoadedSamples = Samples & {
   readonly format: Format;

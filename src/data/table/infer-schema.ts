@@ -26,11 +26,10 @@ import { checkFormatChanges, warnOfFormatChanges, adaptFeatureToFile } from './s
 import { matchSchema } from './match.ts';
 import { findIdColumn, formatColumnName } from './names.ts';
 import { countWithComma, countWithPoint, inferLocale, countPresent } from './numbers.ts';
-import { skipRepeatedHeaders, type TableProfile } from '../tidy/repeated-headers.ts';
 import { collectParsedTexts, chooseTextLimits } from './derived-features.ts';
 import { buildSchema } from './plan.ts';
 import type { FieldMapping, LabelPlan, WordMapping } from './field-mapping.ts';
-import { hasNulls, keepsMarkers, profileDataRows, profileTable, asCsvShape } from './profile.ts';
+import { hasNulls, keepsMarkers, profileTable, asCsvShape } from './profile.ts';
 import { describeDroppedColumns } from './reasons.ts';
 import type { CellFormat, Schema } from '../../engine/dataset/schema.ts';
 import { listFixedLists } from '../../engine/dataset/vector-columns.ts';
@@ -63,18 +62,11 @@ export type TableSchemaPlan = {
   readonly plain?: { readonly label: number };
 };
 
-/**
- * Adds `texts`, the cells that TypeScript parses, to a file's mapping. Repeated headers are dropped,
- * unless `everyLine` is set: then every line needs a prediction.
- */
-export function completeMapping(
-  profiled: TableProfile,
+/** Adds `texts`, the cells that TypeScript parses, to a file's mapping. */
+export const completeMapping = (
+  columns: readonly ColumnStats[],
   partial: Omit<FieldMapping, 'texts'>,
-  everyLine = false,
-) {
-  const all = { ...partial, texts: collectParsedTexts(partial, profiled.columns) };
-  return everyLine ? all : skipRepeatedHeaders(profiled, all);
-}
+) => ({ ...partial, texts: collectParsedTexts(partial, columns) });
 
 /** `form`: the number format of the label in the training data. */
 type LabelHints = {
@@ -213,15 +205,7 @@ export async function inferSchema(
   const { labels: requested = 'class', table = {}, coded, manyCategories, isIncremental } = options;
   const [first] = probes;
   const inferred = await inferTable(session, probes, options);
-  const {
-    profiled,
-    columns,
-    label: column,
-    uses,
-    locale,
-    codes,
-    doubts: inferenceWarnings,
-  } = inferred;
+  const { columns, label: column, uses, locale, codes, doubts: inferenceWarnings } = inferred;
   const isNumeric =
     (options.inferTargetKind !== undefined && isMeasured(column)) ||
     isIntegerTarget(column, options);
@@ -257,7 +241,7 @@ export async function inferSchema(
     return { feature, field: feature.at, needed: i >= schema.features.length };
   });
   const partial = { features, label, locale, lexicons, codes, id, group };
-  const mapping = completeMapping(profiled, partial);
+  const mapping = completeMapping(columns, partial);
   const form = label?.kind === 'number' && { form: label.form };
   const missing = codes.length > 0 && { missingValues: codes };
   return {
@@ -292,8 +276,7 @@ export async function applySchema(
   const choices = matched.fields.filter((_, i) => schema.features[i]?.part?.of === 'choice');
   const asTexts = [...new Set(choices)].filter((field) => field >= 0);
   const profileOptions = { asTexts, ...chooseTextLimits(schema), codes };
-  const profiled = await profileDataRows(session, probes, profileOptions);
-  const { columns } = profiled;
+  const columns = await profileTable(session, probes, profileOptions);
   const listRules = { vectors: listFixedLists(saved), codes, listsRows: isForPrediction(options) };
   const refused = await checkLists(session, { probes, columns }, listRules);
   const locale = inferLocale(columns, table, asCsvShape(first), schema);
@@ -334,9 +317,9 @@ export async function applySchema(
       lexicons.set(field, await createKnownLexicon(session, probes, feature));
   }
   const partial = { features, label, locale: schema, lexicons, codes, id, group };
-  const mapping = completeMapping(profiled, partial, !compared);
+  const mapping = completeMapping(columns, partial);
   const read = compared || options.extend ? mapping : { ...mapping, label: undefined };
-  if (schema.recordsStrays && !options.isSplitPart) checkFormatChanges(read, columns, file);
+  if (schema.recordsStrays && !options.isEvaluation) checkFormatChanges(read, columns, file);
   const changes = warnOfFormatChanges(mapping, columns, { trained: schema, current: locale });
   const doubts = [...matched.doubts, ...prefixWithPath(first, changes)];
   return { schema, mapping, columns, refused, notes: matched.notes, doubts };

@@ -8,12 +8,14 @@ import { createPrng } from '../../../src/base/prng.ts';
 import {
   close,
   crossValPredict,
+  crossValScore,
   KMeans,
   load,
   makePipeline,
   outOfRangeFeatures,
   PCA,
   Ridge,
+  StackingRegressor,
   trainTestSplit,
   VotingRegressor,
   XGBRegressor,
@@ -175,12 +177,17 @@ test('an update adds its strays, and refuses a column that is mostly unreadable'
   assert.match(await captureRefusal(() => update(grams)), /^ERR_DATA .*"weight" must be/);
 });
 
-test('held-out rows may have a stray that no other row has', async () => {
-  const all = rows.map((row, i) =>
-    i % 30 === 0 ? { ...row, size: `word ${'abcd'[i / 30]}` } : row,
-  );
+test('folds may have a stray that no other row has, and a split table is read like its copy', async () => {
+  const all = withCell(rows, 90, { size: 'pending' });
   const { train, test: held } = trainTestSplit(all, { testSize: 0.5, shuffle: false });
-  assert.is((await (await ridge().fit(train, 'price')).predict(held)).length, 60);
+  const model = await ridge().fit(train, 'price');
+  for (const X of [held, [...held]])
+    assert.match(await captureRefusal(() => model.predict(X)), /^ERR_DATA rows\[30\]/);
+  const steps = makePipeline(new PCA({ threads: 1, nComponents: 2 }), ridge());
+  assert.ok(await (await steps.fit(train, 'price')).score([...held]));
+  const scoring = async (fitted: typeof model, X: Row[]) => (await fitted.predict([...X])).length;
+  assert.equal(await crossValScore(ridge(), all, 'price', { cv: 2, scoring }), [60, 60]);
+  await new StackingRegressor({ estimators: [['a', ridge()]], cv: 2 }).fit(all, 'price');
   const copyRows = { fit: () => ({ transform: (X: Row[]) => X.map((row) => ({ ...row })) }) };
   const estimators = [
     ridge(),

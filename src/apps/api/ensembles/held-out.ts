@@ -3,6 +3,7 @@ import { throwConfigError } from '../../../base/errors.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, mapInSteps } from '../../../base/steps.ts';
 import { sortListInSteps } from '../../../base/sort-in-steps.ts';
+import { runEvaluation } from '../inputs/evaluation.ts';
 import { joinColumns } from './ensemble-model.ts';
 import { computeOutputColumns, type MemberOutput } from './member-outputs.ts';
 import type { HeldOutFold, PredictMember } from './training.ts';
@@ -26,7 +27,7 @@ type OutputPlan = {
 export const createPredictor =
   ({ outputs, classes }: Pick<OutputPlan, 'outputs' | 'classes'>): PredictMember =>
   (model, m, rows) =>
-    computeOutputColumns(model, outputs[m]!, { ...rows, classes });
+    runEvaluation(() => computeOutputColumns(model, outputs[m]!, { ...rows, classes }));
 
 /** A row that several folds hold out is listed once for each. */
 export async function collectOutputs(

@@ -26,7 +26,6 @@ import { metadataKeys } from './roles.ts';
 import { mapInSteps, cellCost, toSteps, type Steps } from '../../../base/steps.ts';
 import { copyOptions } from '../options/resolve-options.ts';
 import { startSlice } from '../../../base/run-cooperatively.ts';
-import { keepSplitPart } from './split-parts.ts';
 
 /** `isPrivate`: no user's code gets the copy, so a large matrix goes to memory that workers can read. */
 type CopyOption = Readonly<Partial<Record<'copy' | 'isPrivate', boolean | undefined>>>;
@@ -72,7 +71,7 @@ export function captureData<Data>(data: Data, { copy, isPrivate }: CopyOption = 
   const result = isRowList ? (flattenRows(data, isShared) ?? data) : copyData(data, isShared);
   if (result === data) return data;
   captured.add(result);
-  return keepSplitPart(data, result as Data);
+  return result as Data;
 }
 
 /** True for a matrix that needs a copy, and loses nothing if that copy is made in a host's memory. */

@@ -26,7 +26,7 @@ import { finishMatrix } from './apply-row-values.ts';
 import { canCaptureInHost, captureInput } from './capture-input.ts';
 import { emitWarning } from '../options/emit-warning.ts';
 import { checkSignal } from '../options/abort-options.ts';
-import { isSplitPart } from './split-parts.ts';
+import { isInEvaluation } from './evaluation.ts';
 import { isPromise } from '../../../base/built-ins.ts';
 
 export type { InputData, InputOptions, LoadedInput, Reload };
@@ -131,7 +131,7 @@ async function openTable(
   input: InputData,
   given: InputOptions,
 ): Promise<OpenInput | undefined> {
-  const options = { ...given, isSplitPart: isSplitPart(input.X) };
+  const options = { ...given, isEvaluation: isInEvaluation() };
   const collecting = collectInput(call, captureInput(input, call.options), options);
   const closable = collecting.catch(() => undefined);
   exits.defer(async () => (await closable)?.close());

@@ -117,7 +117,7 @@ export type RowsOptions = Pick<
   | 'comparesRows'
   | 'sharesOnes'
   | 'compared'
-  | 'isSplitPart'
+  | 'isEvaluation'
   | 'like'
   | 'extend'
   | 'keepsColumns'

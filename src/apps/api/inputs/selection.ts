@@ -29,7 +29,6 @@ import { isWeight } from '../../../engine/dataset/rows/row-values.ts';
 import { isDataTable, tableInternals, type DataTable } from '../tables/data-table.ts';
 import { mapInSteps, cellCost, toSteps, type Steps } from '../../../base/steps.ts';
 import { findColumnName } from '../../../base/column-names.ts';
-import { keepSplitPart, markSplitPart } from './split-parts.ts';
 
 export type Data = Numbers | readonly AnyRow[] | DataTable;
 export type Target = string | LabelList;
@@ -172,12 +171,12 @@ function omitColumn(row: Row, column: string): Row {
 export function* omitColumns<T>(X: T, columns: readonly unknown[]): Steps<T> {
   const present = columns.flatMap((name) => findInputColumn(X, name) ?? []);
   if (present.length === 0) return X;
-  if (isDataTable(X)) return keepSplitPart(X, X.drop(present) as T);
+  if (isDataTable(X)) return X.drop(present) as T;
   const rows = X as Row[];
   const narrow = yield* mapInSteps(rows.length, measureRowCost(rows), (row) =>
     present.reduce(omitColumn, rows[row]!),
   );
-  return keepSplitPart(X, narrow as T);
+  return narrow as T;
 }
 
 function* selectLabels(y: Target | undefined, rows: Int32Array) {
@@ -195,7 +194,7 @@ export function* selectRows(X: Data, y: Target | undefined, rows: Int32Array): S
     : yield* (
         isRows(X) ? mapInSteps(rows.length, 4, (i) => X[rows[i]!]!) : takeRows(X, rows)
       ) as Steps<Data>;
-  return { X: markSplitPart(taken), y: yield* selectLabels(y, rows) };
+  return { X: taken, y: yield* selectLabels(y, rows) };
 }
 
 /** Like `selectRows`, but a matrix of typed arrays is not copied. Undefined for other data. */

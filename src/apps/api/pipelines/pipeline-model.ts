@@ -47,7 +47,7 @@ import { isLibraryModel, findOffsetColumns, unwrapSearch } from '../fitted/libra
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import { toPath } from '../options/paths.ts';
-import { keepSplitPart } from '../inputs/split-parts.ts';
+import { runEvaluation } from '../inputs/evaluation.ts';
 import {
   callWithMetadata,
   isOffset,
@@ -84,7 +84,7 @@ export async function applyStep(
   const output = await callWithMetadata([step, 'transform'], [X], { signal });
   if (findFitted(step) && (isLibraryModel(next) || estimatorInfos.has(next)))
     markCaptured(output as object);
-  return keepSplitPart(X, output);
+  return output;
 }
 
 type FittedSteps = readonly (readonly [name: string, model: object])[];
@@ -130,7 +130,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
 
   /** Evaluates the pipeline. Without `y`, the labels are in the column that was named to `fit`. */
   readonly score: (X: Input, y?: Y, options?: MetadataOptions) => Promise<Metrics> = (...args) =>
-    runMethod(args, (captured) => this.#score(...captured));
+    runMethod(args, (captured) => runEvaluation(() => this.#score(...captured)));
 
   async #score(X: Input, y?: Y, options: MetadataOptions = {}): Promise<Metrics> {
     const call = captureRowOptions(resolveOptions('score', options, scoreKeys) ?? {});

@@ -32,6 +32,7 @@ import {
   type Scorings,
 } from './scoring.ts';
 import { countRows, type Target } from '../inputs/selection.ts';
+import { runEvaluation } from '../inputs/evaluation.ts';
 import { captureRowOptions } from '../inputs/capture-input.ts';
 import { toThreadCount } from '../options/option-values.ts';
 import { tabulateFolds, type FoldColumns } from './scoring-columns.ts';
@@ -268,7 +269,9 @@ export function crossValPredict<
       { model, X, y, keepsRows: true },
       resolved,
       async ({ fitted, test, runOn }, _, signal) => ({
-        rows: await runOn('holdout', () => callMethod(fitted, method, { ...test, signal })),
+        rows: await runOn('holdout', () =>
+          runEvaluation(() => callMethod(fitted, method, { ...test, signal })),
+        ),
         classes: (fitted as { readonly classes?: readonly ClassLabel[] }).classes ?? [],
       }),
     );

@@ -1,4 +1,5 @@
 // Scores the test rows of a fold, and resolves the option `scoring` of cross-validations and searches.
+import { runEvaluation } from '../inputs/evaluation.ts';
 import { toMetricKey } from '../../../models/core/options/metrics.ts';
 import { configError } from '../../../base/errors.ts';
 import { omitUndefined } from '../../../base/optional-fields.ts';
@@ -255,7 +256,10 @@ async function callScore(
 }
 
 /** The metrics of `score`, and those that `scoring` adds. A model knows the name of its label column. */
-export async function scorePart(
+export const scorePart: typeof computeScores = (...args) =>
+  runEvaluation(() => computeScores(...args));
+
+async function computeScores(
   fitted: Evaluated,
   { X, y, metadata }: ScoredPart,
   { positive: common, ...request }: ScoreRequest & { readonly positive?: unknown },

@@ -44,7 +44,7 @@ type SelectionOptions = Pick<
   | 'extend'
   | 'isIncremental'
   | 'compared'
-  | 'isSplitPart'
+  | 'isEvaluation'
   | 'table'
   | 'group'
   | 'rowColumns'
