@@ -36,7 +36,6 @@ export const DONE: i32 = 0;
 export const NUMBER: usize = offsetof<ParseState>('number');
 export const BLANK_LINES: usize = offsetof<ParseState>('blankLines');
 export const COMMENT_LINES: usize = offsetof<ParseState>('commentLines');
-export const HEADER_LINES: usize = offsetof<ParseState>('headerLines');
 export const UNRATED_LINES: usize = offsetof<ParseState>('unratedLines');
 
 /** Counts a line that gives no row. A load fails if any line is neither a row nor counted. */

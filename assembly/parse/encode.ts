@@ -4,7 +4,7 @@
 //   1. read      each record of the plan: cells ──▶ its values and output columns; effects on the rows
 //   2. number    the rows that are kept
 //   3. write     tallies, labels and ids; dense rows by column, or sparse rows by row
-import { EMPTY_FIELD, LARGE_NUMBER, OUTPUT_FULL, fail, finish, HEADER_LINES, countSkip } from './codes';
+import { EMPTY_FIELD, LARGE_NUMBER, OUTPUT_FULL, fail, finish } from './codes';
 import { increment, isMissingLabel, packLowercase } from './cells';
 import { COLUMN_BYTES, INSTANT_VALUES, countEntries, findLine, loadCells, loadValueType, locateEntry, locateRowEntry } from './columns';
 import { toLocalDays, extractDateParts } from './dates';
@@ -12,7 +12,7 @@ import { storeLabel } from './labels';
 import { isFiniteF32, subtractOffset } from './number';
 import { loadPair, maxLane, minLane, sumLanes } from './pairs';
 import {
-  AS_ABSENT, AS_DATE, AS_ID, AS_LABEL, AS_NUMBER_LABEL, AS_PART, AS_ROW, AS_SINCE, AS_TEXT, AS_WORDS, EVERY_TEXT, INCOMPLETE, KEEPS_NA, MEANING, NOT_DATA,
+  AS_ABSENT, AS_DATE, AS_ID, AS_LABEL, AS_NUMBER_LABEL, AS_PART, AS_SINCE, AS_TEXT, AS_WORDS, EVERY_TEXT, INCOMPLETE, KEEPS_NA, MEANING,
   ONE_HOT, ONLY_PLAIN, PLAN, SHIFTED, SKIP, UNLABELLED, UNREADABLE, ZONED, findZone, interpretText, parsesCells,
 } from './plan';
 import { findKnownText, prefetchKnownTexts } from './table';
@@ -220,14 +220,6 @@ function readDateFeature(rows: i32, column: usize, field: i32, step: usize, tall
   tallyAt(tally).outputs = <u32>outputs;
 }
 
-/** Marks the rows whose text is known to the record as lines that are not data. */
-function markNonData(rows: i32, column: usize, record: i32, table: usize, effects: usize): void {
-  for (let row = 0; row < rows; row++) {
-    const entry = locateRowEntry(column, row);
-    if (findKnownText(table, record, load<u32>(entry), load<u32>(entry, 4)) != 0) addEffects(effects, row, NOT_DATA);
-  }
-}
-
 /** Writes the index of each row's class in `labels` to `target`, or −1. `meanings` caches them by entry. */
 function readClasses(
   rows: i32, column: usize, field: i32, step: usize, record: i32, table: usize, gaps: i32, meanings: usize, lines: usize,
@@ -262,9 +254,8 @@ function numberRows(rows: i32, labelled: bool, label: usize, target: usize, effe
     const lacksLabel = label != 0 ? isNaN(load<f64>(label + (<usize>row << 3))) : load<i32>(target + (<usize>row << 2)) < 0;
     if (labelled && lacksLabel) all |= UNLABELLED;
     store<i32>(keptIndex + (<usize>row << 2), all == 0 ? kept++ : -1);
-    unlabelled += i32((all & (UNLABELLED | NOT_DATA)) == UNLABELLED);
+    unlabelled += i32((all & UNLABELLED) != 0);
     incomplete += i32(all == INCOMPLETE);
-    if ((all & NOT_DATA) != 0) countSkip(state, HEADER_LINES);
   }
   stateAt(state).dropped = unlabelled;
   stateAt(state).lowestItem = incomplete;
@@ -483,8 +474,7 @@ export function table_encode(
       tallyAt(tally).minimum = Infinity;
       tallyAt(tally).maximum = -Infinity;
       if (operation == SKIP || operation == AS_ID || operation == AS_WORDS) continue;
-      if (operation == AS_ROW) markNonData(rows, column, record, table, effects);
-      else if (operation == AS_ABSENT) readAbsent(rows, tally, own);
+      if (operation == AS_ABSENT) readAbsent(rows, tally, own);
       else if (operation == AS_PART || operation == AS_SINCE) readDateFeature(rows, column, field, step, tallies, tally, own);
       else if (operation == AS_LABEL) {
         readClasses(rows, column, field, step, record, table, gaps, meanings, lines, state, labels, labelsMax, labelBytesMax, target);

@@ -63,8 +63,6 @@ import { stateAt } from './state';
 @binding export const AS_PART: i32 = 8;
 /** Days between two dates. Fields 8 and 20 (i32): the records of the first and the second date. */
 @binding export const AS_SINCE: i32 = 9;
-/** The line is not a data row if this cell has one of the texts registered with table_know. */
-@binding export const AS_ROW: i32 = 10;
 /** The file lacks the output column, so it is missing in every row. No cell is read. */
 @binding export const AS_ABSENT: i32 = 11;
 @binding export const PLAN: usize = 32;
@@ -162,8 +160,8 @@ function parseCellValue(
 
 /** The meaning of a text: 0 f64 its value, or NaN   8 i32 its output column, or −1   12 i32 its effects on the row */
 export const MEANING: usize = 16;
-/** Effects: the row lacks its label, lacks another value, or is not data; the text is unreadable. An error code is × 256. */
-export const UNLABELLED: i32 = 1, INCOMPLETE: i32 = 2, NOT_DATA: i32 = 4, UNREADABLE: i32 = 8;
+/** Effects: the row lacks its label, or another value; the text is unreadable. An error code is × 256. */
+export const UNLABELLED: i32 = 1, INCOMPLETE: i32 = 2, UNREADABLE: i32 = 8;
 
 /** For ONLY_PLAIN. Sets the note 1 if a feature has a leading zero. */
 function interpretPlainText(at: usize, end: usize, step: usize, state: usize, meaning: usize): void {

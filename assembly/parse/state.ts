@@ -38,7 +38,6 @@ export class ParseState {
   // Lines without a row, by reason. The caller clears these counts.
   blankLines: i32;
   commentLines: i32;
-  headerLines: i32;
   unratedLines: i32;
 }
 

@@ -206,7 +206,7 @@ function looksLikeRatings(columns: readonly ColumnStats[], isNamed: boolean): bo
 async function measureColumns(
   session: Session,
   probes: Probes,
-  { profiled, columns, judged: types, locale, codes }: InferredTable,
+  { columns, judged: types, locale, codes }: InferredTable,
 ) {
   const numeric = columns.flatMap((column) => {
     const inferred = types.get(column.at);
@@ -217,7 +217,7 @@ async function measureColumns(
     feature: { ...feature, to },
     field: feature.at,
   }));
-  const mapping = completeMapping(profiled, {
+  const mapping = completeMapping(columns, {
     features,
     locale,
     codes,
@@ -230,6 +230,7 @@ async function measureColumns(
   const parsed = await parseFiles(session, measured, 'shared');
   return {
     rows: parsed.rows,
+    skipped: parsed.rowCounts.skipped,
     cells: await sumTallies(session, parsed, { fields: columns.length, mapping }),
   };
 }
@@ -246,7 +247,7 @@ async function inspectTable(session: Session, probes: Probes, options: InspectOp
     () => true,
   );
   const { columns, label, targets, judged: types, doubts } = examined;
-  const { rows, cells } = await measureColumns(session, probes, examined);
+  const { rows, cells, skipped } = await measureColumns(session, probes, examined);
   const measured = new Map(cells.map((stats) => [stats.feature.at, stats]));
   const isGuessed = options.label === undefined || options.label === 'last';
   const hasLaterColumn = columns.some(
@@ -267,7 +268,7 @@ async function inspectTable(session: Session, probes: Probes, options: InspectOp
     warnings: [
       ...(labelWarning ?? []),
       ...doubts,
-      ...listTidyNotes(probes, { repeatedHeader: examined.profiled.noRows.size }),
+      ...listTidyNotes(probes, skipped),
       ...warnOfUnreadCells(cells, {}),
       ...(similarWarning === undefined ? [] : [similarWarning]),
     ].map((text) => formatText(text, options)),

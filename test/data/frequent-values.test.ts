@@ -115,7 +115,7 @@ test('frequent values: an estimate of millions rules a column out only for an ol
       const types = new Map(table.judged);
       await admitManyCategories(session, probes, {
         ...table,
-        profiled: { ...table.profiled, columns },
+        profiled: columns,
         types,
         distinctValuesMax,
       });

@@ -126,12 +126,11 @@ export function runKernel<K extends keyof typeof readerArguments>(
     labelBytesMax,
   };
   const { get, set } = viewStruct(thread.arena, ParseState, state);
-  set({ blankLines: 0, commentLines: 0, headerLines: 0, unratedLines: 0 });
+  set({ blankLines: 0, commentLines: 0, unratedLines: 0 });
   const status = callParseKernel(thread, name, all as NamedArguments<K>);
   done.blankLines += get('blankLines');
   recordSkipped(done, {
     comment: get('commentLines'),
-    repeatedHeader: get('headerLines'),
     notRated: get('unratedLines'),
   });
   const kernelState = readKernelState(thread);

@@ -4,7 +4,6 @@ import { limits } from '../../base/limits.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { listOptions } from '../../base/message.ts';
 import type { NumberColumn } from '../columns/batch.ts';
-import { readColumnCell } from '../columns/cells.ts';
 import { unpackBatch } from '../columns/pack.ts';
 import type { TableOrigin } from '../columns/store.ts';
 import { takeRows, type SimpleColumn } from '../columns/transform.ts';
@@ -17,8 +16,7 @@ import { estimateDistinctNumbers, type ColumnStats } from '../table/column-stats
 import { requireSameColumns } from '../table/find-columns.ts';
 import { DEFAULT_MAX_CATEGORIES } from '../table/infer-column.ts';
 import { prefixWithPath } from '../table/infer-types.ts';
-import type { TableProfile } from '../tidy/repeated-headers.ts';
-import { asCsvShape, createTablePlans, profileDataRows } from '../table/profile.ts';
+import { asCsvShape, createTablePlans, profileTable } from '../table/profile.ts';
 import { inferFileLocale } from './ambiguity.ts';
 import {
   checkTableSize,
@@ -65,32 +63,20 @@ function isStoredAsNumbers(column: ColumnStats, type: ValueType, isConverted: bo
   return isConverted || (!isAmbiguous && estimateDistinctNumbers(column) >= MANY_NUMBERS);
 }
 
-/** Removes repeated headers. `markers`: the texts that mark them, for each column of the batch. */
-function dropMarkedRows(batch: Batch, markers: readonly (readonly unknown[] | undefined)[]): Batch {
-  if (!markers.some(Boolean)) return batch;
-  const isData = (row: number) =>
-    !markers.some((texts, i) => texts?.includes(readColumnCell(batch.columns[i]!, row)));
-  const rows = Int32Array.from(upTo(batch.rows).filter(isData));
-  if (rows.length === batch.rows) return batch;
-  return { rows: rows.length, columns: batch.columns.map((column) => takeRows(column, rows)) };
-}
-
 function* openBatches(
   packed: readonly (readonly SharedArrayBuffer[])[],
   fields: readonly { readonly stats: ColumnStats; readonly type: ValueType }[],
   {
-    noRows,
     codes,
     options,
-  }: Pick<TableProfile, 'noRows'> & {
+  }: {
     readonly codes: readonly string[];
     readonly options: ReadOptions;
   },
 ): Generator<undefined, { types: ValueType[]; files: TableBatch[][] }> {
-  const markers = fields.map(({ stats }) => noRows.get(stats.at));
   const batches: Batch[] = [];
   for (const bytes of packed.flat()) {
-    batches.push(dropMarkedRows(unpackBatch(bytes) as Batch, markers));
+    batches.push(unpackBatch(bytes) as Batch);
     yield;
   }
   const types: ValueType[] = [];
@@ -172,10 +158,10 @@ export async function readDenseTable(
   // In text, the other columns are evidence of the locale.
   const skipped = first.typed ? upTo(shape.fields).filter((at) => !selected.has(at)) : [];
   const profiling = { asTexts: [], skipped, distinctMax: DEFAULT_MAX_CATEGORIES + 1, codes };
-  const { columns, noRows } = await profileDataRows(session, probes, profiling);
+  const columns = await profileTable(session, probes, profiling);
   const locale = inferFileLocale(columns, options, shape);
   const fields = columns
-    .filter(({ at }) => selected.has(at) || noRows.has(at))
+    .filter(({ at }) => selected.has(at))
     .map((stats) => {
       const isVerbatim = strings.includes(stats.at);
       return { stats, type: isVerbatim ? verbatimType : inferValueType(stats, locale, options) };
@@ -199,7 +185,7 @@ export async function readDenseTable(
   );
   const packed = parsed.map(({ results }) => results.flatMap(({ batches = [] }) => batches));
   const { types, files } = await runCooperatively(
-    openBatches(packed, fields, { noRows, codes, options }),
+    openBatches(packed, fields, { codes, options }),
     options.signal,
   );
   const guesses = types.flatMap(({ warnings = [] }) => warnings);
@@ -211,7 +197,7 @@ export async function readDenseTable(
     names: fields.map(({ stats }) => names[stats.at]!),
     // Only training has a use for the warning about a row index.
     warnings: [
-      ...listTidyNotes(probes, { repeatedHeader: noRows.size, ...rowCounts.skipped }),
+      ...listTidyNotes(probes, rowCounts.skipped),
       ...prefixWithPath(first, [
         ...shape.doubts,
         ...guesses.filter((text) => !listOptions(text).includes('drop')),

@@ -18,7 +18,7 @@ import type { ColumnStats } from './column-stats.ts';
 import { DEFAULT_MAX_CATEGORIES } from './infer-column.ts';
 import { addLateColumns, listCandidates, selectFilled } from './late-columns.ts';
 import { matchSchema } from './match.ts';
-import { asCsvShape, keepsMarkers, profileDataRows, profileTable } from './profile.ts';
+import { asCsvShape, keepsMarkers, profileTable } from './profile.ts';
 import {
   featureWidth,
   hasRecurringValues,
@@ -195,8 +195,8 @@ async function extendFeatures(
     distinctMax: limits.categoriesMax,
     codes: options.codes,
   };
-  const profiled = await profileDataRows(session, probes, profileOptions);
-  const columns = fields.map((field) => profiled.columns[field]!);
+  const profiled = await profileTable(session, probes, profileOptions);
+  const columns = fields.map((field) => profiled[field]!);
   const features: FeatureColumn[] = [];
   for (const [i, feature] of schema.features.entries()) {
     const column = columns[i]!;

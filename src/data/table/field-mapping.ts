@@ -35,9 +35,6 @@ export type FieldMapping = {
   readonly group?: number;
   /** Codes that stand for missing values in any column. */
   readonly codes: readonly string[];
-  /** By field, texts that mark a line to drop (tidy/repeated-headers.ts): `noLabels` in target columns, `noRows` in any column. */
-  readonly noLabels?: ReadonlyMap<number, readonly string[]>;
-  readonly noRows?: ReadonlyMap<number, readonly string[]>;
   /** By field, the distinct texts of columns that are parsed in TypeScript. */
   readonly texts: ReadonlyMap<number, readonly string[]>;
 };

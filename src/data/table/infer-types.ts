@@ -23,9 +23,8 @@ import type { TableLocale, ColumnType } from './column-type.ts';
 import { admitManyCategories } from './many-categories.ts';
 import { formatColumnName, isRowIdName } from './names.ts';
 import { inferLocale, warnOfDroppedNumbers, warnOfThousands } from './numbers.ts';
-import type { TableProfile } from '../tidy/repeated-headers.ts';
 import { mayHaveParts, MAX_LISTED_TEXTS } from './derived-features.ts';
-import { keepsMarkers, profileDataRows, asCsvShape } from './profile.ts';
+import { keepsMarkers, profileTable, asCsvShape } from './profile.ts';
 import { isProse } from './reasons.ts';
 import { areLongCodes, mayHaveLongCodes } from './offsets.ts';
 import { checkTimeZone } from './time-zones.ts';
@@ -41,8 +40,6 @@ type InferredTypes = {
 };
 
 export type InferredTable = InferredTypes & {
-  /** The statistics of the columns, and the texts that mark rows to drop. */
-  readonly profiled: TableProfile;
   readonly columns: readonly ColumnStats[];
   /** The column to predict, if it is a single one; else `targets` has their indices. */
   readonly label: ColumnStats | undefined;
@@ -167,14 +164,14 @@ async function profileParsedColumns(
 ) {
   const profile = async (distinctMax: number, parsed: readonly number[]) => {
     const options = { asTexts: [], distinctMax, codes, unlimited: parsed };
-    return { profiled: await profileDataRows(session, probes, options), distinctMax, parsed };
+    return { profiled: await profileTable(session, probes, options), distinctMax, parsed };
   };
   const first = await profile(DEFAULT_MAX_CATEGORIES + 1, []);
   const { hasTags, groupField } = asCsvShape(probes[0]);
   // Another pass would not list more of the groups.
   const isCutGroup = ({ at, distinct }: ColumnStats) => at === groupField && distinct !== undefined;
   const parsed = findIndices(
-    first.profiled.columns,
+    first.profiled,
     (column) =>
       !isCutGroup(column) &&
       (((hasTags || template?.isParsed(column.at) === true) && column.many) ||
@@ -226,39 +223,40 @@ export async function inferTable(
   checkTimeZone(table.timeZone);
   const template = openTemplate(first, options);
   const initial = await profileParsedColumns(session, probes, codes, template);
-  let { profiled, distinctMax } = initial;
-  const uses = { ...resolveColumnOptions(profiled.columns, asCsvShape(first), options), template };
+  let { distinctMax } = initial;
+  let profiled: readonly ColumnStats[] = initial.profiled;
+  const uses = { ...resolveColumnOptions(profiled, asCsvShape(first), options), template };
   const { target, targets, doubt, isPredicted } = uses;
-  let inferred = inferColumnTypes(profiled.columns, first, table, uses);
+  let inferred = inferColumnTypes(profiled, first, table, uses);
   // Categorical columns whose texts were not all listed take another pass.
   const unlisted = [...inferred.judged].flatMap(([at, type]) =>
     !isPredicted(at) && isUnlisted(type) ? [at] : [],
   );
-  const long = findLongCodeColumns(profiled.columns, inferred.judged, uses, options);
+  const long = findLongCodeColumns(profiled, inferred.judged, uses, options);
   const listsMarkers = keepsMarkers(session, probes, options);
-  const marked = listsMarkers ? findMarkedColumns(profiled.columns, inferred.judged, uses) : [];
+  const marked = listsMarkers ? findMarkedColumns(profiled, inferred.judged, uses) : [];
   if (unlisted.length + long.length + marked.length > 0) {
     if ((table.categorical ?? []).length > 0) distinctMax = limits.categoriesMax;
     const asTexts = [...unlisted, ...long];
     const unlimited = [...initial.parsed, ...asTexts, ...marked];
     const listing = { asTexts, withMarkers: marked, distinctMax, codes, unlimited };
-    profiled = await profileDataRows(session, probes, listing);
-    inferred = inferColumnTypes(profiled.columns, first, table, uses);
+    profiled = await profileTable(session, probes, listing);
+    inferred = inferColumnTypes(profiled, first, table, uses);
     const markedUnlisted = marked.filter((at) => isUnlisted(inferred.judged.get(at)!));
     for (const at of [...unlisted, ...markedUnlisted]) {
-      const type = finalizeCategories(profiled.columns[at]!, uses, distinctMax - 1, first.path);
+      const type = finalizeCategories(profiled[at]!, uses, distinctMax - 1, first.path);
       inferred.judged.set(at, type);
     }
     for (const at of long)
-      inferred.judged.set(at, inferLongCodes(profiled.columns[at]!) ?? inferred.judged.get(at)!);
+      inferred.judged.set(at, inferLongCodes(profiled[at]!) ?? inferred.judged.get(at)!);
   }
   const { judged: types, locale, notes } = inferred;
-  if (!template) useOnlyTextColumn(profiled.columns, types, uses);
+  if (!template) useOnlyTextColumn(profiled, types, uses);
   const { distinctValuesMax } = options;
   const findings = { types, uses, distinctValuesMax, listsMarkers, fixed: template && unlisted };
   if (template || (options.manyCategories ?? false) !== false)
     profiled = await admitManyCategories(session, probes, { ...findings, profiled, codes });
-  const { columns } = profiled;
+  const columns = profiled;
   const features = template ? [] : columns.filter(({ at }) => !isPredicted(at));
   const numbers = columns.filter(({ at }) => types.get(at)?.kind === 'number');
   const far = await warnOfSentinels(session, probes, numbers.filter(needsCodeCheck), codes);
@@ -272,7 +270,6 @@ export async function inferTable(
   const { dayFirst, timeZone } = table;
   if (!hasDates) warnOfNoEffect(session, first.path, { dayFirst, timeZone }, 'no column has dates');
   return {
-    profiled,
     columns,
     label: target && columns[target.at],
     targets,

@@ -143,10 +143,7 @@ export async function planRows(
     plan: allocateIntegers(session.arena, cells),
     known: await session.ask(buildKnownTask(fields, placing)),
     needs,
-    codes: [
-      ...placing.codes.flatMap(listCodeSpellings),
-      ...(placing.noLabels?.values() ?? []),
-    ].flat(),
+    codes: placing.codes.flatMap(listCodeSpellings),
     ids: id >= 0,
     groups: group >= 0,
     cut: placing.features.flatMap(({ feature, field }) => ('cut' in feature ? [field] : [])),

@@ -10,7 +10,6 @@ import type { ColumnUses } from './column-options.ts';
 import type { ColumnStats } from './column-stats.ts';
 import type { ColumnType } from './column-type.ts';
 import { MIN_ROWS_PER_VALUE } from './infer-column.ts';
-import type { TableProfile } from '../tidy/repeated-headers.ts';
 import { countPresent } from './numbers.ts';
 import { findFrequentValues } from './frequent-values.ts';
 import { isGarbled, isProse } from './reasons.ts';
@@ -64,7 +63,7 @@ const isListed = ({ many, dated, numbers, texts }: ColumnStats): boolean =>
   !many && !dated && numbers === 0 && texts.size <= limits.categoriesMax;
 
 type Findings = Pick<SamplesOptions, 'distinctValuesMax'> & {
-  readonly profiled: TableProfile;
+  readonly profiled: readonly ColumnStats[];
   readonly types: Map<number, ColumnType>;
   readonly uses: ColumnUses;
   readonly codes: readonly string[];
@@ -87,23 +86,21 @@ export async function admitManyCategories(
     distinctValuesMax: valuesMax = Infinity,
     fixed,
   }: Findings,
-): Promise<TableProfile> {
-  const candidates = profiled.columns.filter((column) =>
+): Promise<readonly ColumnStats[]> {
+  const candidates = profiled.filter((column) =>
     fixed
       ? fixed.includes(column.at) && types.get(column.at)?.kind === 'out'
       : !uses.isPredicted(column.at) && mayHaveCategories(column, types.get(column.at), valuesMax),
   );
   if (candidates.length === 0) return profiled;
-  // Repeated headers are missing from the profile, but not from the counts of another pass.
   const unlisted = candidates.filter(
-    (column) =>
-      !isListed(column) || (listsMarkers && column.markers > 0) || profiled.noRows.size > 0,
+    (column) => !isListed(column) || (listsMarkers && column.markers > 0),
   );
   const request = { columns: unlisted, limit: limits.categoriesMax, codes, listsMarkers };
   const frequent =
     unlisted.length > 0 ? await findFrequentValues(session, probes, request) : undefined;
   const admitted = new Set(candidates);
-  const columns = profiled.columns.map((column) => {
+  return profiled.map((column) => {
     const found = frequent?.get(column.at);
     const counted: ColumnStats = {
       ...column,
@@ -119,5 +116,4 @@ export async function admitManyCategories(
     types.set(column.at, { kind: 'category', categories });
     return counted;
   });
-  return { ...profiled, columns };
 }

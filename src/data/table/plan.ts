@@ -51,7 +51,6 @@ import {
   AS_NUMBER,
   AS_NUMBER_LABEL,
   AS_PART,
-  AS_ROW,
   AS_SINCE,
   AS_TEXT,
   AS_WORDS,
@@ -261,20 +260,19 @@ function encodeFormCells(
 }
 
 /**
- * Numbers the records of a plan: one per field, then one per additional feature of a field. `rows`: by field, the
- * records that detect lines to drop. `absent`: those of the columns that the file lacks.
+ * Numbers the records of a plan: one per field, then one per additional feature of a field.
+ * `absent`: those of the columns that the file lacks.
  */
 export function assignRecords(
   fields: number,
-  { features, noRows, absent = [] }: Pick<FieldMapping, 'features' | 'noRows' | 'absent'>,
+  { features, absent = [] }: Pick<FieldMapping, 'features' | 'absent'>,
 ) {
   const seen = new Set<number>();
   let count = fields;
   const nextRecord = (field: number) => (seen.size < seen.add(field).size ? field : count++);
   const featureRecords = features.map(({ field }) => nextRecord(field));
-  const rows = new Map([...(noRows?.keys() ?? [])].map((field) => [field, count++]));
   const absentRecords = new Map(absent.map((to) => [to, count++]));
-  return { features: featureRecords, rows, absent: absentRecords, count };
+  return { features: featureRecords, absent: absentRecords, count };
 }
 
 /** The plan cells for a feature that is derived from part of a cell. */
@@ -313,10 +311,9 @@ function appendZones(plan: Int32Array, { features, label }: FieldMapping): Int32
 
 /** The plan of the kernel: 8 × i32 for each record, followed by the time zones. */
 export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
-  const { features, label, id = -1, group = -1, lexicons, codes, noLabels } = placing;
+  const { features, label, id = -1, group = -1, lexicons, codes } = placing;
   const records = assignRecords(fields, placing);
-  const codeFlags = (field: number) =>
-    codes.length > 0 || noLabels?.has(field) === true ? CODES : 0;
+  const codeFlag = codes.length > 0 ? CODES : 0;
   const cells = new Int32Array(records.count * PLAN_CELLS);
   const lasts = upTo(fields);
   /** Writes a record for `field`. The records of one field form a linked list. */
@@ -332,7 +329,7 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
   for (const [i, mapped] of features.entries()) {
     const { feature, field, needed } = mapped;
     const missing = feature.missing ?? -1;
-    const coded = codeFlags(field) | (needed === true ? REQUIRED : 0);
+    const coded = codeFlag | (needed === true ? REQUIRED : 0);
     // The members of an ensemble may read one field in several ways.
     const record = records.features[i];
     if (feature.part !== undefined) {
@@ -360,14 +357,12 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
   if (label !== undefined) {
     const { at, kind, everyText, keepsNa, form } = label;
     const markers = everyText ? EVERY_TEXT : keepsNa ? KEEPS_NA : 0;
-    const coded = codeFlags(at);
-    if (kind === 'class') set(at, [AS_LABEL, -1, markers, -1, coded]);
+    if (kind === 'class') set(at, [AS_LABEL, -1, markers, -1, codeFlag]);
     else {
       const [decimal, bits] = encodeFormCells('number', form);
-      set(at, [AS_NUMBER_LABEL, -1, decimal, -1, bits | coded]);
+      set(at, [AS_NUMBER_LABEL, -1, decimal, -1, bits | codeFlag]);
     }
   }
-  for (const [field, record] of records.rows) set(field, [AS_ROW], record);
   for (const [to, record] of records.absent) set(0, [AS_ABSENT, to, 0, -1], record);
   return appendZones(cells, placing);
 }
@@ -418,7 +413,7 @@ function listCategorySpellings(categories: readonly string[]) {
 
 /** Builds the task for the table of known texts. Each entry makes a text set one output column to a value. */
 export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask {
-  const { features, label, codes, noLabels, noRows, texts: read, locale } = placing;
+  const { features, label, codes, texts: read, locale } = placing;
   const records = assignRecords(fields, placing);
   // Missing-value codes come first, because the first entry for a text wins.
   const missingEntries = listMissingEntries(
@@ -447,10 +442,6 @@ export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask
       );
     if (written) addParsed(field, record, VALUE, createCellParser(dateColumn(form), locale));
   };
-  noLabels?.forEach((texts, field) => texts.forEach((text) => add(text, field, MISSING, 0)));
-  noRows?.forEach((texts, field) =>
-    texts.forEach((text) => add(text, records.rows.get(field)!, 0, 0)),
-  );
   if (label?.kind === 'number') addForm(label.at, label.form);
   for (const [i, { feature, field, needed }] of features.entries()) {
     const { kind, to, part } = feature;

@@ -14,7 +14,6 @@ import { foldUnit } from '../cells/units.ts';
 import { listExamples, mergeColumnStats, type ColumnStats } from './column-stats.ts';
 import { listCodeSpellings, listMissingEntries, collectKnownTexts } from './codes.ts';
 import { findColumn, hasColumn, listNamedColumns } from './find-columns.ts';
-import { dropRepeatedHeaders } from '../tidy/repeated-headers.ts';
 import { splitRange } from '../../base/ranges.ts';
 import type { TextCounts } from '../tasks.ts';
 import { limits } from '../../base/limits.ts';
@@ -173,10 +172,6 @@ function findUsualUnit(column: ColumnStats): string | undefined {
   const unit = groups.find((group) => 2 * countCells(group) > total)?.[0]!.unit;
   return unit === undefined || foldUnit(unit) === foldUnit(column.unit) ? undefined : unit;
 }
-
-/** Like `profileTable`, without the copies of the header. */
-export const profileDataRows = async (session: Session, probes: Probes, options: ProfileOptions) =>
-  dropRepeatedHeaders(probes, await profileTable(session, probes, options));
 
 /** Calls `compute`, unless an earlier load has examined the same files with the same options. */
 export async function reuseProfile<T>(

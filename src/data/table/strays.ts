@@ -1,5 +1,4 @@
 // Records the unreadable cells of a training set, and refuses those of later rows: see ../cells/unreadable.ts.
-import { foldName } from '../../base/column-names.ts';
 import { sumBy } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import {
@@ -24,7 +23,6 @@ import type { Probes } from '../probe/shapes.ts';
 import type { ColumnStats } from './column-stats.ts';
 import type { TableSchemaPlan } from './infer-schema.ts';
 import { formatColumnName } from './names.ts';
-import { asCsvShape } from './profile.ts';
 import type { FeatureTally, LocatedText } from './warnings.ts';
 
 /** A table's plan, and the tally of each feature in its mapping. */
@@ -36,17 +34,13 @@ const MIN_CELLS = 10;
 const nameColumn = (feature: FeatureColumn) =>
   formatColumnName({ name: sourceColumnName(feature), at: feature.at });
 
-/** The unreadable texts of each feature, without those of repeated headers, totals and notes. */
-function listUnreadable({ schema, mapping, cells }: ReadTable, probes: Probes) {
-  const { headings } = asCsvShape(probes[0]);
+/** The unreadable texts of each feature, without those of totals and notes. */
+function listUnreadable({ schema, cells }: ReadTable, probes: Probes) {
   const notData = new Set(probes.flatMap(({ tidying }) => tidying?.summaryCells ?? []));
-  return cells.flatMap(({ feature, count, unread }, i) => {
+  return cells.flatMap(({ feature, count, unread }) => {
     const isTarget = schema.targets?.some(({ at }) => at === feature.at) === true;
     if (unread === undefined || !parsesCells(feature) || isTarget) return [];
-    const heading = foldName(headings[mapping.features[i]!.field] ?? '');
-    const texts = unread.texts.filter(
-      ({ text }) => foldName(text) !== heading && !notData.has(text),
-    );
+    const texts = unread.texts.filter(({ text }) => !notData.has(text));
     return [{ feature, readable: count, texts }];
   });
 }

@@ -131,8 +131,6 @@ export function warnOfUnreadCells(
     if (unreadCells === undefined || (feature.part?.of === 'number' && feature.part.nth > 0))
       return [];
     const { cells: count, path, line, text } = unreadCells;
-    // A repeated header line, which is dropped anyway.
-    if (text === (feature.heading ?? feature.name)) return [];
     const describe = (one: string, several: string) =>
       msg`${path}:${line}: ${formatColumnName(feature)}: ${count === 1 ? `1 cell ${one}` : `${count} cells ${several}`}${markExample(quoteExcerpt(text))}`;
     if (feature.kind === 'number' || feature.kind === 'date') {

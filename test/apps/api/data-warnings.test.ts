@@ -45,7 +45,12 @@ test('an unknown category and a suspected leak have codes of their own', async (
 
 test("a cross-validation warns once of each fault, with the input's row number", async () => {
   // The second fold tests the only "gold". Each side of the last one has a "secret".
-  const rows = withCells({ 150: { plan: 'gold' }, 78: { seats: 'secret' }, 79: { seats: 'secret' }, 20: { paid: null } });
+  const rows = withCells({
+    150: { plan: 'gold' },
+    78: { seats: 'secret' },
+    79: { seats: 'secret' },
+    20: { paid: null },
+  });
   const cv = [0, 1, 2].map((fold) => [
     upTo(200).filter((row) => row % 4 !== fold + 1),
     upTo(200).filter((row) => row % 4 === fold + 1),

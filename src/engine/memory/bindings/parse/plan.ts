@@ -21,7 +21,6 @@ export const AS_ID = 6;
 export const AS_WORDS = 7;
 export const AS_PART = 8;
 export const AS_SINCE = 9;
-export const AS_ROW = 10;
 export const AS_ABSENT = 11;
 export const PLAN = 32;
 export const EVERY_TEXT = 1;

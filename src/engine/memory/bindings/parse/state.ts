@@ -1,6 +1,6 @@
 // The build writes this file from assembly/parse/state.ts.
 export const ParseState = {
-  bytes: 112,
+  bytes: 108,
   fields: {
     code: { type: 'i32', offset: 0 },
     at: { type: 'u32', offset: 4 },
@@ -26,7 +26,6 @@ export const ParseState = {
     skippedCode: { type: 'i32', offset: 92 },
     blankLines: { type: 'i32', offset: 96 },
     commentLines: { type: 'i32', offset: 100 },
-    headerLines: { type: 'i32', offset: 104 },
-    unratedLines: { type: 'i32', offset: 108 },
+    unratedLines: { type: 'i32', offset: 104 },
   },
 } as const;
