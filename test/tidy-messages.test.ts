@@ -9,6 +9,7 @@ import { readTree } from './helpers/source-tree.ts';
 const exceptions = Object.values({
   'dashes of another kind': ['base/message.ts', 'data/convert/mail.ts'],
   'the flags of other programs': [
+    'apps/api/hosts/return-memory.ts',
     'base/package-files.ts',
     'base/permission-model.ts',
     'base/platform-advice.ts',

@@ -355,6 +355,18 @@ export const limits = {
   smallJobFiles: 32,
   /** Time that the library keeps threads and their memory after the last job that needed them. */
   idleThreadsMs: 10_000,
+  /** Time that a small job waits for cores, before it runs beside the jobs that have them. */
+  overtakeAfterMs: 100,
+  /** Data of a job that may do so. */
+  overtakerBytesMax: 4 * 2 ** 20,
+  /** Time after which such a job counts as long, and lets another one start. */
+  longJobMs: 500,
+  /** Such jobs at once, in each queue. */
+  overtakersMax: 4,
+  /** Turns of the event loop for which a refused memory is asked for again, when no host is left to end. */
+  reservationRetries: 2,
+  /** Growth of the process for which `close` collects garbage. */
+  returnedBytesMin: 64 * 2 ** 20,
   /** In a browser: time without a job after which `close` stops waiting for calls. */
   tabIdleMs: 1000,
   /** Garbage of an ended host that is reported to V8. It starts an incremental collection for 64 MiB. */

@@ -2,7 +2,7 @@
 // and keeps a share of the blocks, unless the option `whole` is set. Ids and statistics are the same on all hosts.
 import type { RatingNames, Ratings } from '../engine/dataset/dataset.ts';
 import { SystemError } from '../base/errors.ts';
-import { sumBy } from '../base/lists.ts';
+import { pushAll, sumBy } from '../base/lists.ts';
 import { fitRatingOffset } from './preprocessing.ts';
 import { countRatings, extendRatings } from './load/extend-ids.ts';
 import { probeFiles, requireFormat, requireRows } from './load/files.ts';
@@ -392,7 +392,7 @@ async function readFiles(
     if (!isSharded(session)) return ratings;
     const countsByHost: (readonly number[])[] = [];
     const counts = ratings.blocks.map(({ count }) => count);
-    session.gatherAtEnd(counts, (all) => countsByHost.push(...all));
+    session.gatherAtEnd(counts, (all) => pushAll(countsByHost, all));
     return { ...ratings, countsByHost };
   });
 }

@@ -1,5 +1,6 @@
 // Profiles the columns of a table. Each task merges the statistics of all its chunks into one result. This matters for wide
 // tables, where the per-column records are larger than the cells of a few rows.
+import { pushAll } from '../../base/lists.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { mergeStatsRecords, viewStatsRecords, statsWord } from '../table/column-stats.ts';
 import type { ChunkProfile, ParsedBlock } from '../tasks.ts';
@@ -84,9 +85,9 @@ function collectTexts(
     top.sort((a, b) => readCount(b) - readCount(a));
     commonest.set(column, top.slice(0, TOP_TEXTS));
   }
-  for (const top of commonest.values()) reported.push(...top);
+  for (const top of commonest.values()) pushAll(reported, top);
   const counted = reported.length;
-  for (const sample of samples.values()) reported.push(...sample);
+  for (const sample of samples.values()) pushAll(reported, sample);
   const words = reported.map((entry) => {
     const [at, type] = [read(entry, 'at'), read(entry, 'valueType')];
     return type === 0

@@ -1,5 +1,6 @@
 // Examines the first lines of a file of ratings: their separator, the columns of user, item and rating, and whether
 // ids look like small integers, which have a faster reader.
+import { maxBy, minBy } from '../../base/lists.ts';
 import { maxIdSpan } from './id-span.ts';
 import { quoteExcerpt } from '../parse/codes.ts';
 import type { ProbeTask } from '../tasks.ts';
@@ -106,7 +107,7 @@ function areSmallIntegers(
     const ids = rows.map((row) => row[column] ?? '');
     if (!ids.every((id) => INTEGER.test(id))) return false;
     const numbers = ids.map(Number);
-    return Math.max(...numbers) - Math.min(...numbers) <= maxIdSpan(ratings);
+    return maxBy(numbers) - minBy(numbers) <= maxIdSpan(ratings);
   });
 }
 

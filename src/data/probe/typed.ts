@@ -1,7 +1,7 @@
 // Probes a table whose cells have types. Its first rows are formatted as lines, and examined like those of a CSV file
 // (csv.ts, ratings.ts), but without the tidy stage.
 import { limits } from '../../base/limits.ts';
-import { sumBy } from '../../base/lists.ts';
+import { pushAll, sumBy } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
 import { readColumnCell } from '../columns/cells.ts';
 import { readFields, withColumnReader } from '../columns/read.ts';
@@ -108,7 +108,7 @@ async function confirmNarrow(
     for await (const { fields } of readFields(reader, { sources, chunk }, (i) => samples.has(i))) {
       for (const [field, values] of samples) {
         const column = fields[field]!;
-        if (column.type === 'numbers') values.push(...column.values.filter(Number.isFinite));
+        if (column.type === 'numbers') pushAll(values, column.values.filter(Number.isFinite));
       }
     }
   }

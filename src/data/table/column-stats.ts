@@ -6,7 +6,7 @@ import type { ParsedFiles } from '../load/files.ts';
 import { forEachText } from '../parse/text-counts.ts';
 import type { TextCounts } from '../tasks.ts';
 import type { CsvShape } from '../probe/shapes.ts';
-import { incrementCount, sumBy } from '../../base/lists.ts';
+import { incrementCount, pushAll, sumBy } from '../../base/lists.ts';
 import { DAY_FIRST, MONTH_FIRST } from '../../engine/memory/bindings/parse/dates.ts';
 import * as offsets from '../../engine/memory/bindings/parse/profile.ts';
 import { listNamedColumns, type NamedColumn } from './find-columns.ts';
@@ -354,9 +354,11 @@ async function agreeOnSamples(
       samples.slice(0, Math.max(0, SAMPLES_MAX - sumBy(earlier, (host) => host[i]!))),
     ),
   );
-  columns.forEach(({ samples }, i) =>
-    samples.splice(0, Infinity, ...hosts.flatMap((host) => host[i]!)),
-  );
+  columns.forEach(({ samples }, i) => {
+    const merged = hosts.flatMap((host) => host[i]!);
+    samples.length = 0;
+    pushAll(samples, merged);
+  });
 }
 
 /** The statistics of all hosts, which reduce one record per column. `texts` are only this host's. */

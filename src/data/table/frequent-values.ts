@@ -8,7 +8,7 @@
 import { exchangeValues } from '#node/data/load/shared-tasks';
 import { gatherTopValues } from '#node/data/load/top-values';
 import { limits } from '../../base/limits.ts';
-import { incrementCount, sumBy, upTo } from '../../base/lists.ts';
+import { incrementCount, maxBy, sumBy, upTo } from '../../base/lists.ts';
 import { IdTable } from '../../engine/memory/bindings/parse/ids.ts';
 import { arenaEnd } from '../../engine/memory/layout.ts';
 import { allocateStruct } from '../../engine/memory/struct.ts';
@@ -50,7 +50,7 @@ async function countPasses(session: Session, columns: readonly ColumnStats[]): P
       (VALUE_BYTES + textBytes / Math.max(1, others)),
   );
   const free = arenaEnd(arena.layout, pool.threads) - arena.mark();
-  const passes = Math.max(1, ...(await comm.allGather(Math.ceil((3 * bytes) / free))));
+  const passes = Math.max(1, maxBy(await comm.allGather(Math.ceil((3 * bytes) / free))));
   return Math.min(passes, limits.countingPassesMax);
 }
 

@@ -28,7 +28,7 @@ import { keepsMarkers, profileTable, asCsvShape } from './profile.ts';
 import { isProse } from './reasons.ts';
 import { areLongCodes, mayHaveLongCodes } from './offsets.ts';
 import { checkTimeZone } from './time-zones.ts';
-import { findIndices } from '../../base/lists.ts';
+import { findIndices, pushAll } from '../../base/lists.ts';
 import { openTemplate, type Template } from './template.ts';
 
 type InferredTypes = {
@@ -90,15 +90,15 @@ function inferColumnTypes(
     const isIndex = inferred.type.kind !== 'out' && shape.rowIndices?.includes(at) === true;
     types.set(at, isIndex ? { kind: 'out', why: 'index' } : inferred.type);
     if (uses.isPredicted(at)) continue;
-    warnings.push(...inferred.doubts);
-    notes.push(...prefixWithPath(probe, inferred.notes ?? []));
+    pushAll(warnings, inferred.doubts);
+    pushAll(notes, prefixWithPath(probe, inferred.notes ?? []));
   }
   const hasFeature = columns.some(
     ({ at }) => !uses.isPredicted(at) && types.get(at)?.kind !== 'out',
   );
   // If no feature is left, retry and allow a column that looks like a row index.
   if (!hasFeature && !allowsRowIndex) return inferColumnTypes(columns, probe, table, uses, true);
-  if (table.decimal === undefined) warnings.push(...warnOfThousands(columns, types));
+  if (table.decimal === undefined) pushAll(warnings, warnOfThousands(columns, types));
   return { locale, doubts: warnings, notes, judged: types };
 }
 

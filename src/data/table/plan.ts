@@ -29,7 +29,7 @@ import {
 import { booleanWords } from '../../base/booleans.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import { concatArrays } from '../../base/concat.ts';
-import { upTo } from '../../base/lists.ts';
+import { pushAll, upTo } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import {
   DAY_FIRST,
@@ -215,7 +215,10 @@ export function buildSchema(
     } else {
       const created = createFeatures(column, type, features, { ...encoding, nameColumn });
       const ragged = isRaggedItem(column, columns) && { ragged: true as const };
-      features.push(...created.map((feature) => ({ ...feature, ...ragged })));
+      pushAll(
+        features,
+        created.map((feature) => ({ ...feature, ...ragged })),
+      );
     }
   }
   if (features.length === 0) {
@@ -303,7 +306,7 @@ function appendZones(plan: Int32Array, { features, label }: FieldMapping): Int32
     const distance = (plan.length + zones.length) / PLAN_CELLS - at;
     plan[at * PLAN_CELLS + FLAGS_CELL]! |= distance << ZONE_SHIFT;
     const transitions = listTransitions(zone);
-    zones.push(Number(calendar), transitions.length / 2, ...transitions);
+    pushAll(zones, [Number(calendar), transitions.length / 2, ...transitions]);
     while (zones.length % PLAN_CELLS !== 0) zones.push(0);
   }
   return concatArrays([plan, Int32Array.from(zones)], Int32Array);

@@ -6,6 +6,7 @@
 //
 // An L1 penalty drops the columns of small units first. So a lasso's own default always has a dense matrix standardized, and
 // scikit-learn's defaults, a path and C = 1, have it standardized if the scales are uneven.
+import { maxBy } from '../../base/lists.ts';
 import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { ModelOptions } from '../../models/core/options/options.ts';
@@ -57,7 +58,7 @@ async function measureScale(context: Context, data: Samples, isNeeded: boolean) 
   if (largest === 0) return { octaves: 0, unit: 1 };
   const excess = Math.max(
     ordinary.minLength / Math.sqrt(totalVariance),
-    ...(mayBeHuge ? [smallest / ordinary.maxSmallest, largest / ordinary.maxLargest] : []),
+    maxBy(mayBeHuge ? [smallest / ordinary.maxSmallest, largest / ordinary.maxLargest] : []),
   );
   return {
     octaves: Math.max(0, Math.log2(excess)),

@@ -1,4 +1,5 @@
 // Builds the RowModel of a model whose input is a table row or a list of numbers.
+import { maxBy } from '../../base/lists.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { formatDay } from '../../base/format-day.ts';
@@ -193,7 +194,7 @@ export const scoreModelOpener =
         if (point !== undefined)
           return classes[applyThreshold(names, predictProba(row, options), point)[0]!]!;
         const scores = scoreRow(row, options);
-        return classes[scores.indexOf(Math.max(...scores))]!;
+        return classes[scores.indexOf(maxBy(scores))]!;
       },
     };
   };

@@ -1,4 +1,5 @@
 // Evaluates trees for one row in the caller's thread; assembly/trees/walk.ts does the same for many rows.
+import { maxBy } from '../../base/lists.ts';
 import { computeIntervalBounds, type Bounds } from '../core/predict/error-interval.ts';
 import { toExposure } from '../core/predict/exposure.ts';
 import type { Tensors } from '../store/tensors.ts';
@@ -121,12 +122,12 @@ export const readTreeValues = (
  * predicted, as by assembly/trees/predict.ts.
  */
 function equalizeTies(scores: readonly number[], link: TreesMetadata['link']): number[] {
-  const maxScore = Math.max(...scores);
+  const maxScore = maxBy(scores);
   const weights = scores.map((score) => Math.exp(score - maxScore));
   const sum = weights.reduce((all, weight) => all + weight, 0);
   const shares = weights.map((weight) => Math.fround(Math.fround(weight) / sum));
   if (link === 'logistic') shares[0] = Math.fround(1 - shares[1]!);
-  const largest = Math.max(...shares);
+  const largest = maxBy(shares);
   return scores.map((score, k) => (shares[k] === largest ? maxScore : score));
 }
 

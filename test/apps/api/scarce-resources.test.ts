@@ -9,7 +9,7 @@ import { createJobQueue } from '../../../src/apps/api/hosts/job-queue.ts';
 import { close, NearestNeighbors, VectorIndex } from '../../../src/index.ts';
 import { built, startScript, withFolder } from '../../helpers/command.ts';
 import { assertRefused } from '../../helpers/refused-calls.ts';
-import { poolLimits } from '../../../src/apps/api/hosts/pool-limits.ts';
+import { limits } from '../../../src/base/limits.ts';
 
 const onLinux = process.platform === 'linux' ? test : test.skip;
 test.after(close);
@@ -23,10 +23,10 @@ test('small jobs overtake long ones, the newest first and up to a limit; large o
     return end;
   };
   const [endLong, large] = [await start('long', false), start('large', false)];
-  const small = Array.from({ length: poolLimits.overtakersMax + 1 }, (_, i) => start(`${i}`, true));
+  const small = Array.from({ length: limits.overtakersMax + 1 }, (_, i) => start(`${i}`, true));
   // The timers of the queue keep no process alive.
-  while (started.length <= poolLimits.overtakersMax) await setTimeout(20);
-  await setTimeout(2 * poolLimits.longJobMs);
+  while (started.length <= limits.overtakersMax) await setTimeout(20);
+  await setTimeout(2 * limits.longJobMs);
   assert.equal(started.splice(0), ['long', '0', '4', '3', '2']);
   endLong();
   (await large)();

@@ -132,6 +132,7 @@ test('a saved model has its strays as hashes, and one without the record takes a
   assert.is(predict('ASK ANN'), predict(null));
   assert.throws(() => predict('nine'), /row.size must be a number/);
   delete card.facts.schema.recordsStrays;
+  delete card.checksum;
   assert.is(predict('nine'), predict(null));
 });
 

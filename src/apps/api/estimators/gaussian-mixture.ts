@@ -5,7 +5,7 @@
 // oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
 import { assert } from '../../../base/assert.ts';
 import { configError } from '../../../base/errors.ts';
-import { copyFloats, sumBy } from '../../../base/lists.ts';
+import { copyFloats, maxBy, sumBy } from '../../../base/lists.ts';
 import { drawIndex } from '../../../base/prng.ts';
 import { addOffsets } from '../../../data/offsets/saved.ts';
 import type { ClassPredictions, Predictions } from '../../../models/core/predict/predictions.ts';
@@ -176,7 +176,7 @@ export class GaussianMixtureModel {
   ): number;
   scoreSampleOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number {
     const scores = getScorer(this.#predictor.fitted)(this.#predictor.encodeRow(row, checks));
-    const highest = Math.max(...scores);
+    const highest = maxBy(scores);
     return highest + Math.log(sumBy(scores, (score) => Math.exp(score - highest)));
   }
 

@@ -5,7 +5,7 @@ import { isPromise } from '../../../base/built-ins.ts';
 import { isLimitError } from '../../../base/limit-error.ts';
 import { nextTurn } from '../../../base/next-turn.ts';
 import { createCoreQueue } from './core-queue.ts';
-import { poolLimits } from './pool-limits.ts';
+import { limits } from '../../../base/limits.ts';
 
 type Hosts = {
   /** Resolves to false if there was none. */
@@ -33,7 +33,7 @@ export function createReserver({ endIdle, watchLent }: Hosts): Reserve {
         try {
           return await create();
         } catch (thrown) {
-          if (!isLimitError(thrown) || idleRounds === poolLimits.reservationRetries) throw thrown;
+          if (!isLimitError(thrown) || idleRounds === limits.reservationRetries) throw thrown;
         }
         const release = watchLent();
         if (await endIdle()) continue;

@@ -1,13 +1,13 @@
 // The queue of jobs. Nothing tells in advance how long a job will run, so the queue watches the clock instead:
 //
 //   waiting jobs ── oldest first, when cores are free ───────────────────▶ run
-//        └───────── small ones that have waited `patienceMs`, newest first ▶ run beside the others, one at a time
+//        └───────── small ones that have waited `overtakeAfterMs`, newest first ▶ run beside the others, one at a time
 //
 // An overtaker that turns out to be long makes room for the next. Overtakers take no cores from the queue, so they delay no
 // job's start. The newest goes first, so that a request does not wait for a batch of jobs that has arrived before it.
 import { onAbort } from '../../../base/abort.ts';
 import { createCoreQueue } from './core-queue.ts';
-import { poolLimits } from './pool-limits.ts';
+import { limits } from '../../../base/limits.ts';
 
 /** `isSmall`: its data is so small that it may run beside jobs that use all cores and most of the memory. */
 type Job = { readonly threads: number; readonly isSmall: boolean };
@@ -20,14 +20,13 @@ function createOvertakingLane() {
   /** The overtaker that has not yet turned out to be long. */
   let newest: object | undefined;
   const startNext = () => {
-    if (newest !== undefined || running === poolLimits.overtakersMax || waiting.length === 0)
-      return;
+    if (newest !== undefined || running === limits.overtakersMax || waiting.length === 0) return;
     const job = (newest = {});
     const makeRoom = () => {
       if (newest === job) newest = undefined;
       startNext();
     };
-    const timer = setTimeout(makeRoom, poolLimits.longJobMs).unref();
+    const timer = setTimeout(makeRoom, limits.longJobMs).unref();
     running += 1;
     waiting.pop()!(() => {
       clearTimeout(timer);
@@ -40,7 +39,7 @@ function createOvertakingLane() {
     const timer = setTimeout(() => {
       waiting.push(start);
       startNext();
-    }, poolLimits.patienceMs).unref();
+    }, limits.overtakeAfterMs).unref();
     return () => {
       clearTimeout(timer);
       if (waiting.includes(start)) waiting.splice(waiting.indexOf(start), 1);

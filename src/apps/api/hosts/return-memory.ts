@@ -3,7 +3,7 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { attempt } from '../../../base/attempt.ts';
 import { nextTurn } from '../../../base/next-turn.ts';
-import { poolLimits } from './pool-limits.ts';
+import { limits } from '../../../base/limits.ts';
 
 /** V8 defines `gc` in the contexts that are created while the flag is set. */
 function getCollector(): NodeJS.GCFunction {
@@ -25,7 +25,7 @@ export const measureOffHeapBytes = (): number =>
  * is made only for a gain of that size.
  */
 export async function returnMemory(bytesBefore: number): Promise<void> {
-  const worthwhileBytes = Math.max(poolLimits.returnedBytesMin, getHeapStatistics().used_heap_size);
+  const worthwhileBytes = Math.max(limits.returnedBytesMin, getHeapStatistics().used_heap_size);
   if (measureOffHeapBytes() - bytesBefore < worthwhileBytes) return;
   // The code that has ended the hosts refers to them until the end of its turn.
   await nextTurn();

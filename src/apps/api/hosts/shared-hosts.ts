@@ -13,7 +13,6 @@ import { createHostCache, type HostRequest, type PoolOptions } from './host-cach
 import { createInlinePool } from './inline-pool.ts';
 import { createJobQueue } from './job-queue.ts';
 import { measureOffHeapBytes, returnMemory } from './return-memory.ts';
-import { poolLimits } from './pool-limits.ts';
 
 export type HostPool = {
   /** Maximum number of rows for a fit. Absent if there is no limit. */
@@ -32,7 +31,7 @@ export type HostPool = {
 
 /** Predictions read their data part by part, so only a known size counts against them. */
 const isSmallJob = ({ job, dataBytes = job === 'fit' ? Infinity : 0 }: HostRequest): boolean =>
-  dataBytes <= poolLimits.overtakerBytesMax;
+  dataBytes <= limits.overtakerBytesMax;
 
 export function createHostPool(options: PoolOptions): HostPool {
   const { cores, idleMs } = options;

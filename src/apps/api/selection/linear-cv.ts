@@ -157,7 +157,7 @@ async function searchPath(base: Base, params: ElasticNetCVOptions, rows: Rows): 
   }
   if (isOwnCv) {
     const errors = paths.map(({ path }) => minBy(path, ({ error }) => error ?? Infinity));
-    return paths[errors.indexOf(Math.min(...errors))]!;
+    return paths[errors.indexOf(minBy(errors))]!;
   }
   const alpha = typeof alphas === 'number' ? paths[0]!.path.map(({ lambda }) => lambda) : alphas;
   const space = { alpha, ...(l1Ratio !== undefined && { l1Ratio: [l1Ratio].flat() }) };

@@ -26,7 +26,7 @@ import {
 } from './inputs.ts';
 import { createTurns } from '../calls/turns.ts';
 import { reportGarbage } from '../../../base/free.ts';
-import { sharedHostPool } from '../hosts/shared-hosts.ts';
+import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 
 declare const PERPETUUM_VERSION: string;
 

@@ -28,7 +28,7 @@ import { checkExtraArguments, resolveOptions } from '../options/resolve-options.
 import { areMany, captureQuery, captureVectors, readIds } from './inputs.ts';
 import { SharedIndex } from './shared-index.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
-import { sharedHostPool } from '../hosts/shared-hosts.ts';
+import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 
 /** Options of `VectorIndex`. */
 export type VectorIndexOptions = {

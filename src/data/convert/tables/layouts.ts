@@ -1,4 +1,5 @@
 // Rewrites a table with an unusual layout (probe/layout.ts), so that it has one line per sample or rating.
+import { pushAll } from '../../../base/lists.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { assert } from '../../../base/assert.ts';
@@ -116,7 +117,7 @@ export async function convertLayout(task: OpenTask): Promise<ConversionResult> {
       };
       const encoding = await forEachLine(task, delimiter, takeLine, saver?.addLines);
       for (const text of tidied) notes.push({ text: msg`${task.path}: ${text}`, doubt: true });
-      notes.push(...encoding, ...(end?.(row) ?? []).map((text) => ({ text, doubt: true })));
+      pushAll(notes, [...encoding, ...(end?.(row) ?? []).map((text) => ({ text, doubt: true }))]);
     }),
   );
   return {

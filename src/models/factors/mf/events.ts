@@ -1,6 +1,6 @@
 // Passes over ratings that have times, before the training: their timeline, the items' sales, and weighted copies.
 // All hosts must call these functions, and get the results of a single host.
-import { sumBy } from '../../../base/lists.ts';
+import { maxBy, sumBy } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachRange, type Steps } from '../../../base/steps.ts';
 import type { RatingBlock, Ratings } from '../../../engine/dataset/dataset.ts';
@@ -74,7 +74,7 @@ async function sampleTimes(session: Session, data: Ratings) {
   });
   const hosts = await gatherFromShards(session, data, own);
   const sample = Float64Array.from(hosts.flatMap((host) => host.sample)).sort();
-  return { sample, last: Math.max(...hosts.map(({ last }) => last)) };
+  return { sample, last: maxBy(hosts, ({ last }) => last) };
 }
 
 /** Placeholders are at most so many `values`, after a `gap` of so many times the span of the later half of the other events. */

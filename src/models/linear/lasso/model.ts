@@ -7,6 +7,7 @@
 //               ratio for the unscaled labels
 //   solver      ../solvers/working-set/program.ts; lasso is α = 1. Other losses of elastic-net: ../general/train.ts
 //   warm start  the coefficients, for one λ; a path begins at its first λ, where all are 0
+import { minBy } from '../../../base/lists.ts';
 import type { LinkedHosts } from '../../../base/link.ts';
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import { msg, type Message } from '../../../base/message.ts';
@@ -149,7 +150,7 @@ function warnIfBestIsLast(
 ): void {
   if (values.length <= path) return;
   const errors = values.map(({ error = Infinity }) => error);
-  if (errors.indexOf(Math.min(...errors)) < errors.length - 1) return;
+  if (errors.indexOf(minBy(errors)) < errors.length - 1) return;
   // The extended path ended at pathRatio². Suggest a tenth of that.
   const next = Number((pathRatio ** 2 / 10).toPrecision(1));
   session.warn(msg`the best λ is the smallest on the path: extend it with --path-ratio ${next}`);

@@ -1,6 +1,7 @@
 // Converts a number of rows, such as --min-samples-leaf, to a weight, whatever the unit of the weights. Whole sample weights are
 // numbers of rows. Other weights count in multiples of their mean. Class weights do not count in a leaf: the kernels divide by
 // them (assembly/trees/leaf-rows.ts).
+import { minBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { listClassWeights } from '../../core/prepare/class-weights.ts';
@@ -24,7 +25,7 @@ export const countDrawnRows = (data: Samples, options: ForestOptions): number =>
 function weighLightestClass({ classes }: Samples, options: ForestOptions): number {
   const { classWeight, scaleLeaves = true } = options;
   if (typeof classWeight === 'string' || classes.length === 0 || !scaleLeaves) return 1;
-  return Math.min(...listClassWeights(classWeight, classes));
+  return minBy(listClassWeights(classWeight, classes));
 }
 
 /** The weight of a node that counts as `count` rows. Listed class weights count in multiples of the smallest. */
