@@ -252,6 +252,25 @@ lawOfValues(
   },
 );
 
+lawOfValues(
+  'after an update the classes are sorted, and copied probabilities score the same',
+  async (prng) => {
+    const classes = shuffle(prng, ['billing', 'login', 'shipping']);
+    const create = pick(prng, [
+      logistic,
+      (options = {}) => new library.GaussianNB({ threads, ...options }),
+    ]);
+    const warmStart = await create().fit(drawClasses(prng, 60, classes.slice(1)), 'label');
+    const rows = drawClasses(prng, 90, classes);
+    const model = await create({ warmStart }).fit(rows, 'label');
+    const labels = rows.map(({ label }) => label);
+    const probabilities = await model.predictProba(rows);
+    const copy = JSON.parse(JSON.stringify(probabilities)) as number[][];
+    assert.is(library.logLoss(labels, copy), library.logLoss(labels, probabilities));
+    assert.equal(model.classes, classes.toSorted());
+  },
+);
+
 lawOfValues('labels keep their type through the command line', async (prng, seed) => {
   const classes: readonly (boolean | number | string)[] = [
     [false, true],
