@@ -223,7 +223,7 @@ export async function extendSchema(
       known.has(feature.at) ? [] : sourceColumnName(feature) || `${feature.at}`,
     ),
   );
-  const text = `warm start: the model now also needs ${formatTruncatedList([...added])}`;
+  const text = `warm start: the model now also uses ${formatTruncatedList([...added])}`;
   if (added.size > 0) session.notify({ text, doubt: false });
   const isSame =
     features.length === saved.features.length &&
