@@ -8,15 +8,22 @@ import * as assert from 'uvu/assert';
 import {
   close,
   crossValPredict,
+  DummyClassifier,
   GridSearchCV,
   jsonSchemaOf,
   load,
   LogisticRegression,
   makePipeline,
   MLPRegressor,
+  NearestNeighbors,
   PCA,
+  PolynomialFeatures,
   readTable,
   Ridge,
+  StandardScaler,
+  UMAP,
+  VotingClassifier,
+  XGBClassifier,
   type RegressionModel,
   type Row,
 } from '../../../src/index.ts';
@@ -133,24 +140,108 @@ test('a fold may have the only row that lacks a field', async () => {
   assert.is(predictions.length, orders.length);
 });
 
+const features = orders.map((_, i): Row => ({
+  total: (i * 7) % 13,
+  rating: i % 5,
+  coupon: i % 11,
+}));
+const labels = orders.map((_, i) => i % 2);
+const [first, second] = features as [Row, Row];
+const untidy: Row[] = [
+  first,
+  { ...first, total: 'TBD' },
+  second,
+  { ...first, total: {} as string },
+];
+const withNulls = { handleInvalid: 'null', onWarning: () => undefined } as const;
+const logistic = () => new LogisticRegression({ threads: 1, C: 1 });
+const pca = () => new PCA({ threads: 1, nComponents: 2 });
+const search = () => new GridSearchCV(logistic(), { C: [1, 2] }, { cv: 2 });
+
+/** A few valid rows are encoded in the caller's thread, which rounds otherwise. */
+function assertClose(found: unknown[], expected: unknown[], route: string): void {
+  const round = (_: string, value: unknown) =>
+    typeof value === 'number' ? Math.round(value * 1e4) : value;
+  assert.is(JSON.stringify(found, round), JSON.stringify(expected, round), route);
+}
+
 test("handleInvalid: 'null' gives null for an invalid row in every kind of model", async () => {
-  const features = orders.map(({ profit: _, ...row }) => row);
-  const rows = [features[0]!, { total: 'TBD', rating: 1 }, features[1]!, { total: {}, rating: 1 }];
-  const options = { handleInvalid: 'null', onWarning: () => undefined } as const;
-  const labels = orders.map((_, i) => i % 2);
-  const classifier = await new LogisticRegression({ threads: 1, C: 1 }).fit(features, labels);
-  const pca = await new PCA({ threads: 1, nComponents: 2 }).fit(features);
-  const calls = [
-    [
-      await classifier.predictProba(rows, options),
-      await classifier.predictProba(features.slice(0, 2)),
-    ],
-    [await pca.transform(rows, options), await pca.transform(features.slice(0, 2))],
-  ] as const;
-  for (const [found, [first, second]] of calls) assert.equal(found, [first, null, second, null]);
+  const estimators = {
+    logistic: logistic(),
+    boosting: new XGBClassifier({ threads: 1, nEstimators: 2 }),
+    umap: new UMAP({ threads: 1, nEpochs: 5, nNeighbors: 5, randomState: 1 }),
+    search: search(),
+    voting: new VotingClassifier({
+      estimators: [
+        ['a', logistic()],
+        ['b', makePipeline(pca(), logistic())],
+      ],
+      voting: 'soft',
+    }),
+    pipeline: makePipeline(pca(), logistic()),
+    scaled: makePipeline(new StandardScaler(), pca(), logistic()),
+    transformers: makePipeline(new PolynomialFeatures(), pca()),
+    'a search as the only step': makePipeline(search()),
+    baseline: makePipeline(pca(), new DummyClassifier()),
+  };
+  const methods = {
+    umap: ['transform'],
+    transformers: ['transform'],
+    voting: ['predictProba', 'transform'],
+    boosting: ['apply', 'decisionFunction'],
+  } as Record<string, string[]>;
+  type Methods = Record<string, (rows: Row[], options?: object) => Promise<unknown[]>>;
+  for (const [name, estimator] of Object.entries(estimators)) {
+    const model = (await (estimator as LogisticRegression).fit(
+      features,
+      labels,
+    )) as unknown as Methods;
+    for (const method of methods[name] ?? ['predict', 'predictProba', 'predictLogProba']) {
+      const route = `${method} of ${name}`;
+      const [a, b] = await model[method]!([first, second]);
+      assertClose(await model[method]!(untidy, withNulls), [a, null, b, null], route);
+      assert.equal(await model[method]!([untidy[1]!], withNulls), [null], route);
+      assert.match(
+        await captureRefusal(() => model[method]!(untidy)),
+        "handleInvalid: 'null'",
+        route,
+      );
+    }
+  }
+});
+
+test('a pipeline keeps the base margins with their rows, and warns of the invalid ones', async () => {
+  const baseMargin = labels.map((_, i) => i / 60);
+  const model = await makePipeline(pca(), logistic()).fit(features, labels, { baseMargin });
+  const [a, b] = await model.decisionFunction([first, second], { baseMargin: [1, 3] });
+  const warnings: string[] = [];
+  const onWarning = ({ message }: { message: string }) => void warnings.push(message);
+  const found = await model.decisionFunction(untidy.values(), {
+    ...withNulls,
+    onWarning,
+    baseMargin: [1, 2, 3, 4],
+  });
+  assertClose(found, [a, null, b, null], 'decisionFunction');
+  assert.match(warnings.join(), /2 of 4 rows have no prediction\nrows\[1\]/);
+});
+
+test('a call that lacks handleInvalid does not advise it', async () => {
+  const boosting = await new XGBClassifier({ threads: 1, nEstimators: 2 }).fit(features, labels);
+  const pipeline = await makePipeline(pca(), logistic()).fit(features, labels);
+  const neighbours = await new NearestNeighbors({ threads: 1 }).fit(features);
+  const rows = [first, { ...first, total: 1e300 }];
+  for (const call of [
+    () => boosting.stagedPredict(rows),
+    () => pipeline.score(rows, [0, 1]),
+    () => neighbours.kneighbors(rows),
+  ]) {
+    const refusal = await captureRefusal(call);
+    assert.match(refusal, 'rows[1]', refusal);
+    assert.not.match(refusal, 'handleInvalid');
+  }
   assert.match(
-    await captureRefusal(() => classifier.predict(rows.slice(0, 2))),
-    "handleInvalid: 'null'",
+    await captureRefusal(() => neighbours.kneighbors(rows, withNulls)),
+    /^ERR_CONFIG .*handleInvalid/,
   );
 });
 

@@ -9,6 +9,8 @@ import { RegressionModel } from '../fitted/regression-model.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts';
+import { handleInvalidKeys, type InvalidRowOptions } from '../options/handle-invalid.ts';
+import type { WithNulls } from '../options/predict-options.ts';
 import type { PipelineModel } from '../pipelines/pipeline-model.ts';
 import { computeOutputColumns, type MemberOutput } from './member-outputs.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -22,6 +24,8 @@ export type MemberModel = ClassificationModel | RegressionModel | PipelineModel;
 export interface EnsembleMembers {
   /** The fitted members by name, without those that are dropped. `estimators` lists them in order. */
   readonly namedEstimators: Readonly<Record<string, MemberModel>>;
+  /** With `handleInvalid: 'null'`, a row that a member cannot read gets null. */
+  transform(X: AnyData, options: WithNulls<AbortOptions>): Promise<(number[] | null)[]>;
   /**
    * The outputs of all members for every row, side by side. Voting: their probabilities if it is soft, and else their numbers
    * or the indices of their classes. Stacking: the columns that the final estimator gets from them.
@@ -35,10 +39,15 @@ export interface StackMembers extends EnsembleMembers {
   readonly finalEstimator: MemberModel;
 }
 
-/** Joins the columns of several outputs, row by row. */
+/** Joins the columns of several outputs, row by row. A row that is null in one of them is null. */
 export const joinColumns = (outputs: readonly (readonly ArrayLike<number>[])[]) =>
-  mapInSteps(outputs[0]!.length, 4 * cellCost * outputs.length, (row) =>
-    outputs.flatMap((columns) => Array.from(columns[row]!)),
+  mapInSteps(
+    outputs[0]!.length,
+    4 * cellCost * outputs.length,
+    (row) =>
+      (outputs.every((columns) => columns[row])
+        ? outputs.flatMap((columns) => Array.from(columns[row]!))
+        : null) as number[],
   );
 
 function listOutputs({ combiner, members, classes }: EnsembleFacts): readonly MemberOutput[] {
@@ -50,17 +59,17 @@ function listOutputs({ combiner, members, classes }: EnsembleFacts): readonly Me
 async function transformRows(
   facts: EnsembleFacts,
   models: readonly object[],
-  { X, signal }: { readonly X: unknown } & AbortOptions,
+  call: { readonly X: unknown } & AbortOptions & InvalidRowOptions,
 ) {
   const { combiner, classes } = facts;
   const outputs: ArrayLike<number>[][] = [];
   for (const [m, output] of listOutputs(facts).entries()) {
-    const columns = await computeOutputColumns(models[m]!, output, { X, classes, signal });
+    const columns = await computeOutputColumns(models[m]!, output, { ...call, classes });
     // A vote shows both probabilities of two classes.
     const lacksFirst = combiner === 'mean' && classes.length === 2;
-    outputs.push(lacksFirst ? columns.map((row) => [1 - row[0]!, row[0]!]) : columns);
+    outputs.push(lacksFirst ? columns.map((row) => row && [1 - row[0]!, row[0]!]) : columns);
   }
-  return runCooperatively(joinColumns(outputs), signal);
+  return runCooperatively(joinColumns(outputs), call.signal);
 }
 
 /** `models`: the fitted members, in the order of the stored ones; empty if the card does not describe them. */
@@ -83,9 +92,10 @@ export function openEnsembleModel(
     ...(isStack && { finalEstimator: models.at(-1) }),
     transform: (...args: unknown[]) =>
       runMethod(args, ([X, ...extra]) => {
-        const { signal } = readAbortOptions('transform', extra);
+        const { signal, handleInvalid = 'error' }: AbortOptions & InvalidRowOptions =
+          readAbortOptions('transform', extra, handleInvalidKeys);
         return withCapturedRows({}, { X, y: undefined, signal }, (rows) =>
-          transformRows(facts, models, { X: rows, signal }),
+          transformRows(facts, models, { X: rows, signal, handleInvalid }),
         );
       }),
   });

@@ -5,6 +5,7 @@ import { createOutputReader, type RowOutput } from '../../../models/ensemble/out
 import type { MemberInput } from '../../../models/ensemble/stored.ts';
 import type { ClassLabel } from '../inputs/labels.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
+import type { InvalidRowOptions } from '../options/handle-invalid.ts';
 import { callMethod } from '../selection/scoring.ts';
 import { createClassFinder } from '../../../data/cells/answers.ts';
 import type { MetadataOptions } from '../inputs/row-values.ts';
@@ -33,14 +34,15 @@ export function nameClasses(model: object, classes: readonly string[]): string[]
   });
 }
 
-type OutputRequest = AbortOptions & {
-  readonly X: unknown;
-  readonly metadata?: MetadataOptions;
-  /** The names of the classes that the columns are for. */
-  readonly classes: readonly string[];
-};
+type OutputRequest = AbortOptions &
+  InvalidRowOptions & {
+    readonly X: unknown;
+    readonly metadata?: MetadataOptions;
+    /** The names of the classes that the columns are for. */
+    readonly classes: readonly string[];
+  };
 
-/** The columns of an output for each row. */
+/** The columns of an output for each row. With `handleInvalid: 'null'`, some may be null. */
 export async function computeOutputColumns(
   model: object,
   wanted: MemberOutput,
@@ -56,6 +58,8 @@ export async function computeOutputColumns(
   };
   const read = createOutputReader(wanted, nameClasses(model, classes), classes);
   const cost = cellCost * (2 + classes.length);
-  const reading = mapInSteps(results.length, cost, (row) => read(toOutput(results[row])));
-  return runCooperatively(reading, request.signal);
+  const reading = mapInSteps(results.length, cost, (row) =>
+    results[row] === null ? null : read(toOutput(results[row])),
+  );
+  return runCooperatively(reading, request.signal) as Promise<ArrayLike<number>[]>;
 }

@@ -31,6 +31,7 @@ import { type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 import { captureLabels, captureRowOptions } from '../inputs/capture-input.ts';
+import { handleInvalidKeys } from '../options/handle-invalid.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 
 const strategies = ['prior', 'most_frequent', 'constant', 'stratified', 'uniform'] as const;
@@ -222,9 +223,10 @@ export class DummyClassifierModel {
 }
 
 declareCalls(DummyClassifierModel, {
-  predict: {},
-  predictProba: {},
-  predictLogProba: {},
+  // It reads no cells, but a pipeline passes the option on.
+  predict: handleInvalidKeys,
+  predictProba: handleInvalidKeys,
+  predictLogProba: handleInvalidKeys,
   score: true,
 });
 declareNoOptions(DummyClassifierModel, ['predictOne', 'predictProbaOne']);

@@ -39,7 +39,7 @@ import type { NaturalSettings } from '../options/option-values.ts';
 import { fitAndApply } from './fit-and-apply.ts';
 import { countIterations, throwMissingMember } from '../fitted/attributes.ts';
 import { addOffsets } from '../../../data/offsets/saved.ts';
-import type { WithNulls, PredictOptions } from '../options/predict-options.ts';
+import type { AnyPredictOptions, WithNulls, PredictOptions } from '../options/predict-options.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -138,6 +138,12 @@ export class FactorModel {
     return raiseCovariance(this.#readDistribution('getPrecision', true), -1, sumOuterProducts);
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  scoreSamples<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithNulls,
+  ): Promise<(number | null)[]>;
   /**
    * The log density of every row under probabilistic PCA. The lower, the more unusual the row; on a test set, the best
    * `nComponents` has the highest mean. @throws ERR_CONFIG as `getPrecision` does
@@ -147,7 +153,10 @@ export class FactorModel {
     X: CheckedData<R, Columns>,
     checks?: PredictOptions,
   ): Promise<number[]>;
-  async scoreSamples<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+  async scoreSamples<R extends AnyRow>(
+    X: Data<R>,
+    checks: AnyPredictOptions = {},
+  ): Promise<(number | null)[]> {
     const score = createDensityScorer(this.#readDistribution('scoreSamples', true));
     const expand = createRowExpander(this.#predictor.fitted.facts);
     return this.#predictor.mapRows(X, checks, (row) => score(expand(row)));

@@ -29,7 +29,7 @@ import { defineUnsupervised } from './estimator-factories.ts';
 import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { trainingLabels } from './fit-and-apply.ts';
-import { refuseNulls } from '../options/handle-invalid.ts';
+import { withoutNulls } from '../options/handle-invalid.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { metadataKeys } from '../inputs/roles.ts';
 
@@ -157,9 +157,10 @@ export class HDBSCANModel {
     X: Data<R>,
     checks: PredictOptions = {},
   ): Promise<{ readonly labels: number[]; readonly probabilities: number[] }> {
-    refuseNulls('approximatePredict', checks);
     const call = { probabilities: false, checks };
-    const found = await this.#predictor.predictWith(X, call, readMemberships);
+    const found = await withoutNulls('approximatePredict', checks, () =>
+      this.#predictor.predictWith(X, call, readMemberships),
+    );
     const [labels, probabilities]: [number[], number[]] = [[], []];
     const split = (row: number) => {
       labels.push(found[row]!.label);

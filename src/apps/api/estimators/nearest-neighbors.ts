@@ -23,6 +23,7 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { isOptionsObject, rejectUnknownOptions } from '../options/resolve-options.ts';
+import { throwWithoutRemedy } from '../options/handle-invalid.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 
 /** Options of `NearestNeighbors`. */
@@ -180,7 +181,7 @@ export class NearestNeighborsModel {
 
   async #findMany<R extends AnyRow>(X: Data<R>, request: Request): Promise<Neighbors<number[][]>> {
     const { query, checks } = this.#resolveQuery(request, true);
-    const lists = await this.#queries.findMany(X, query, checks);
+    const lists = await this.#queries.findMany(X, query, checks).catch(throwWithoutRemedy);
     const pick = (name: 'distances' | 'indices') =>
       runCooperatively(
         mapInSteps(lists.length, cellCost, (row) => lists[row]![name]),

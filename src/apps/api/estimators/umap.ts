@@ -25,6 +25,8 @@ import { copyCodes, type CommonOptions, type FitOptions } from './estimator.ts';
 import { trainingCodes } from './fit-and-apply.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { metadataKeys } from '../inputs/roles.ts';
+import type { WithNulls } from '../options/predict-options.ts';
+import { handleInvalidKeys } from '../options/handle-invalid.ts';
 
 /** Options of `UMAP`. With a `randomState`, the default `consistency` is `bsp`, so that the result is reproducible. */
 export type UMAPOptions = CommonOptions &
@@ -88,13 +90,22 @@ export class UMAPModel {
     return nameOutputs(this, this.nComponents);
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  transform<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    options: WithNulls<AbortOptions>,
+  ): Promise<(Float32Array | null)[]>;
   /** The place of every row, which does not depend on the other rows of X. A training row gets its place in `embedding`, if the search finds it. */
   transform<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     options?: AbortOptions,
   ): Promise<Float32Array[]>;
-  transform<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<Float32Array[]> {
+  transform<R extends AnyRow>(
+    X: Data<R>,
+    options: AbortOptions | WithNulls<AbortOptions> = {},
+  ): Promise<(Float32Array | null)[]> {
     return this.#predictor.predict(X, options);
   }
 
@@ -130,7 +141,7 @@ export class UMAPModel {
 export interface UMAPModel extends FittedModel {}
 addFittedMembers(UMAPModel);
 declareNoOptions(UMAPModel, ['transformOne']);
-declareCalls(UMAPModel, { transform: {}, score: metadataKeys });
+declareCalls(UMAPModel, { transform: handleInvalidKeys, score: metadataKeys });
 
 function toModelOptions({ nEpochs, ...options }: UMAPOptions) {
   const { randomState, consistency, staleness, maxIter = nEpochs } = options;

@@ -25,7 +25,12 @@ import { formatForLibrary } from '../options/option-names.ts';
 import { declareNoOptions } from '../options/resolve-options.ts';
 import type { ClassificationScores } from '../metrics/scores.ts';
 import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
-import type { PredictOneOptions, PredictOptions } from '../options/predict-options.ts';
+import type {
+  AnyPredictOptions,
+  WithNulls,
+  PredictOneOptions,
+  PredictOptions,
+} from '../options/predict-options.ts';
 import {
   createLeafFinder,
   isLinear,
@@ -151,16 +156,28 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     return classIndex === 1 ? weights[row]! : -weights[row]!;
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  predict<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithNulls,
+  ): Promise<(L | null)[]>;
   /** The most likely label of every row. @throws ERR_CONFIG when X lacks columns. */
   predict<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
     checks?: PredictOptions,
   ): Promise<L[]>;
-  predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<L[]> {
+  predict<R extends AnyRow>(X: Data<R>, checks: AnyPredictOptions = {}): Promise<(L | null)[]> {
     return this.#predictor.predict(X, checks);
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  predictProba<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithNulls,
+  ): Promise<(number[] | null)[]>;
   /** Class probabilities of every row, in the order of `classes`. */
   predictProba<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
@@ -169,13 +186,17 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   ): Promise<number[][]>;
   async predictProba<R extends AnyRow>(
     X: Data<R>,
-    checks: PredictOptions = {},
-  ): Promise<number[][]> {
+    checks: AnyPredictOptions = {},
+  ): Promise<(number[] | null)[]> {
     checkCalibrated(this.#predictor.fitted);
     return this.#mapProbabilities(X, checks, (probability) => probability);
   }
 
-  #mapProbabilities(X: AnyData, checks: PredictOptions, convert: (probability: number) => number) {
+  #mapProbabilities(
+    X: AnyData,
+    checks: AnyPredictOptions,
+    convert: (probability: number) => number,
+  ) {
     const { length } = this.classes;
     return this.#predictor.predictWith(X, { probabilities: true, checks }, (predictions) =>
       copyRows(predictions, ({ probabilities }, row) => {
@@ -186,6 +207,12 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     );
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  predictLogProba<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    X: CheckedData<R, Columns>,
+    checks: WithNulls,
+  ): Promise<(number[] | null)[]>;
   /** The logarithms of `predictProba`. Where the model has a `decisionFunction` they come from it, and stay finite for confident rows. */
   predictLogProba<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
@@ -194,8 +221,8 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   ): Promise<number[][]>;
   async predictLogProba<R extends AnyRow>(
     X: Data<R>,
-    checks: PredictOptions = {},
-  ): Promise<number[][]> {
+    checks: AnyPredictOptions = {},
+  ): Promise<(number[] | null)[]> {
     checkCalibrated(this.#predictor.fitted);
     const calibration = this.#predictor.findFloatTensor('calibration');
     return (
@@ -205,7 +232,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   }
 
   /** Applies `convert` to the scores of every row, one for each class. Undefined for a model that votes. */
-  #mapScores<T>(X: AnyData, checks: PredictOptions, convert: (scores: number[]) => T) {
+  #mapScores<T>(X: AnyData, checks: AnyPredictOptions, convert: (scores: number[]) => T) {
     const { fitted } = this.#predictor;
     const read = (scores: number[]) => convert(scores.length === 1 ? [0, scores[0]!] : scores);
     if (isInFamily(fitted, 'network'))
@@ -246,15 +273,24 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     return this.#predictor.prepareRowModel(row, checks).predictProba(row, checks);
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  decisionFunction<Score extends number | number[] = number>(
+    X: AnyData,
+    checks: WithNulls,
+  ): Promise<(Score | null)[]>;
   /**
    * The raw scores of every row: log odds, or the margins of an SVM. With two classes, a row has one number, which is
    * positive for the second class. With more, it has one per class: call `decisionFunction<number[]>` for that type.
    * @throws ERR_CONFIG for a forest, a decision tree or nearest neighbours, which vote
    */
+  decisionFunction<Score extends number | number[] = number>(
+    X: AnyData,
+    checks?: PredictOptions,
+  ): Promise<Score[]>;
   async decisionFunction<Score extends number | number[] = number>(
     X: AnyData,
-    checks: PredictOptions = {},
-  ): Promise<Score[]> {
+    checks: AnyPredictOptions = {},
+  ): Promise<(Score | null)[]> {
     const toMargin = (scores: number[]) =>
       (scores.length > 2 ? scores : scores[1]! - scores[0]!) as Score;
     const { fitted } = this.#predictor;
@@ -316,7 +352,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   ): Promise<ShapValues>;
   async shapValues<R extends AnyRow>(X: Data<R>, options: ShapOptions = {}): Promise<ShapValues> {
     const values = await this.#predictor.shapValues(X, options);
-    const index = this.#predictor.fitted.facts.classes!.indexOf(values.label as string);
+    const index = this.#predictor.fitted.facts.classes.indexOf(values.label as string);
     return { ...values, label: this.classes[index]! };
   }
 
@@ -362,14 +398,23 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     return predictStages(this.#predictor, 'predictProba', { X, checks });
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  apply<Leaves extends number | number[] = number[]>(
+    X: AnyData,
+    checks: WithNulls,
+  ): Promise<(Leaves | null)[]>;
   /**
    * For every row, the index of its leaf in each tree. A decision tree gives one number per row: call `apply<number>` for that type.
    * @throws ERR_CONFIG unless this is a tree model
    */
+  apply<Leaves extends number | number[] = number[]>(
+    X: AnyData,
+    checks?: PredictOptions,
+  ): Promise<Leaves[]>;
   async apply<Leaves extends number | number[] = number[]>(
     X: AnyData,
-    checks: PredictOptions = {},
-  ): Promise<Leaves[]> {
+    checks: AnyPredictOptions = {},
+  ): Promise<(Leaves | null)[]> {
     return (await this.#predictor.mapRows(
       X,
       checks,

@@ -8,7 +8,7 @@ import {
 } from '../../../models/anywhere/stages.ts';
 import { decisionTree, extractTree } from '../../../models/trees/forest/model.ts';
 import type { AnyData } from '../inputs/rows.ts';
-import { refuseNulls } from '../options/handle-invalid.ts';
+import { withoutNulls } from '../options/handle-invalid.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
 import { throwMissingMember } from './attributes.ts';
 import { addMembers } from './fitted-model.ts';
@@ -55,8 +55,9 @@ export async function predictStages<Result>(
   const fitted = dropDateLabel(predictor.fitted);
   if (!isInFamily(fitted, 'boosting'))
     throwMissingMember(fitted, 'staged predictions', 'they are for gradient boosting');
-  refuseNulls('staged predictions', checks);
-  const rows = await predictor.mapRowsWithMargins(X, checks, createRowStager(fitted));
+  const rows = await withoutNulls('staged predictions', checks, () =>
+    predictor.mapRowsWithMargins(X, checks, createRowStager(fitted)),
+  );
   return iterateStages(fitted, rows, method) as IterableIterator<Result[]>;
 }
 
@@ -75,9 +76,8 @@ export async function predictQuantileStages(
 ): Promise<IterableIterator<number[][]>> {
   const fitted = dropDateLabel(predictor.fitted);
   listQuantileLevels(fitted);
-  refuseNulls('staged predictions', checks);
-  return iterateQuantileStages(
-    fitted,
-    await predictor.mapRowsWithMargins(X, checks, createQuantileStager(fitted)),
+  const rows = await withoutNulls('staged predictions', checks, () =>
+    predictor.mapRowsWithMargins(X, checks, createQuantileStager(fitted)),
   );
+  return iterateQuantileStages(fitted, rows);
 }

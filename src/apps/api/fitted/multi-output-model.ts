@@ -23,6 +23,7 @@ import type { Predictor } from './predictor.ts';
 import { createTargetsPredictor } from './targets-predictor.ts';
 import { declareNoOptions } from '../options/resolve-options.ts';
 import { isInFamily } from '../../../models/traits/families.ts';
+import { throwWithoutRemedy } from '../options/handle-invalid.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 
 /** The columns of `y`, by the names of their targets. @throws ERR_CONFIG unless all rows have the same length */
@@ -75,7 +76,7 @@ export class MultiOutputModel<Output = number> {
 
   /** Rows × outputs. */
   predict(X: Numbers, options: AbortOptions = {}): Promise<Output[][]> {
-    return this.#predictor.predict(X, options) as Promise<Output[][]>;
+    return this.#predictor.predict(X, options).catch(throwWithoutRemedy) as Promise<Output[][]>;
   }
 
   /** The outputs of one row, computed synchronously in the caller's thread. */
@@ -105,7 +106,7 @@ export class MultiOutputModel<Output = number> {
     const fitted = findFitted(first!)!;
     if (isInFamily(fitted, 'boosting'))
       throwMissingMember(fitted, 'trees that all outputs share', 'use estimators[i].apply');
-    return (first as RegressionModel).apply<Leaves>(X, options);
+    return (first as RegressionModel).apply<Leaves>(X, options).catch(throwWithoutRemedy);
   }
 
   #callAll(method: string, given: Numbers, { signal }: AbortOptions) {

@@ -241,13 +241,22 @@ export class RegressionModel {
     return this.#predictor.prepareRowModel(row as object, checks).quantiles!(row, checks);
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  predictIntervals<R extends AnyRow>(
+    X: Data<R>,
+    checks: WithNulls,
+  ): Promise<(PredictionInterval | null)[]>;
   /** The predicted numbers with the bounds of their prediction intervals. @throws ERR_CONFIG for a model without `interval` */
   predictIntervals<R extends AnyRow>(
     X: Data<R>,
-    checks: PredictOptions = {},
-  ): Promise<PredictionInterval[]> {
+    checks?: PredictOptions,
+  ): Promise<PredictionInterval[]>;
+  predictIntervals<R extends AnyRow>(
+    X: Data<R>,
+    checks: AnyPredictOptions = {},
+  ): Promise<(PredictionInterval | null)[]> {
     requireOptionsObject('predictIntervals', checks, predictOptionKeys);
-    return this.predict(X, { ...checks, interval: true });
+    return this.#predictor.predictWith(X, { probabilities: false, checks }, copyIntervals);
   }
 
   /** The predicted number of one row with the bounds of its prediction interval, computed synchronously in the caller's thread. */
@@ -328,14 +337,23 @@ export class RegressionModel {
     return predictStages<number>(this.#predictor, 'predict', { X, checks });
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  apply<Leaves extends number | number[] = number[]>(
+    X: AnyData,
+    checks: WithNulls,
+  ): Promise<(Leaves | null)[]>;
   /**
    * For every row, the index of its leaf in each tree. A decision tree gives one number per row: call `apply<number>` for that type.
    * @throws ERR_CONFIG unless this is a tree model
    */
+  apply<Leaves extends number | number[] = number[]>(
+    X: AnyData,
+    checks?: PredictOptions,
+  ): Promise<Leaves[]>;
   async apply<Leaves extends number | number[] = number[]>(
     X: AnyData,
-    checks: PredictOptions = {},
-  ): Promise<Leaves[]> {
+    checks: AnyPredictOptions = {},
+  ): Promise<(Leaves | null)[]> {
     return (await this.#predictor.mapRows(
       X,
       checks,

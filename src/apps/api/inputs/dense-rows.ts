@@ -1,5 +1,7 @@
 // Reads a dense matrix or a numeric table as float64 rows, for the functions that run outside a host.
-import { configError, throwConfigError } from '../../../base/errors.ts';
+import { configError, getMessage, throwConfigError } from '../../../base/errors.ts';
+import { createRowRefuser, mergeInvalidRows } from '../../../base/invalid-rows.ts';
+import { checkSkippable, reportInvalid, type HandleInvalid } from '../options/handle-invalid.ts';
 import { lookUpColumn, toRecord } from '../../../data/cells/records.ts';
 import { toNumber } from '../../../data/cells/values.ts';
 import { isMissing } from './labels.ts';
@@ -133,16 +135,30 @@ export function* openDenseRows(
   return { rows: countRows(X), width, copyRow };
 }
 
-/** A copy of the rows, with NaN for missing values. @throws ERR_CONFIG */
-export function* readDenseRows(...args: Parameters<typeof openDenseRows>): Steps<number[][]> {
-  const dense = yield* openDenseRows(...args);
+/** With `handleInvalid: 'null'`, a row that cannot be read is null. @throws ERR_CONFIG */
+function* copyRows(dense: DenseRows, handleInvalid?: HandleInvalid): Steps<(number[] | null)[]> {
   // A copy of doubles has its final layout at once.
   const blank = Array.from({ length: dense.width }, () => NaN);
-  return yield* mapInSteps(dense.rows, cellCost * (1 + dense.width), (row) => {
+  const refuser = createRowRefuser();
+  const rows = yield* mapInSteps(dense.rows, cellCost * (1 + dense.width), (row) => {
     const numbers = blank.slice();
-    dense.copyRow(row, numbers, 0);
-    return numbers;
+    try {
+      dense.copyRow(row, numbers, 0);
+      return numbers;
+    } catch (error) {
+      checkSkippable(error, handleInvalid);
+      refuser.refuse(row, () => getMessage(error));
+      return null;
+    }
   });
+  const invalid = mergeInvalidRows([refuser]);
+  if (invalid) reportInvalid(invalid, rows.length, 'null');
+  return rows;
+}
+
+/** A copy of the rows, with NaN for missing values. @throws ERR_CONFIG */
+export function* readDenseRows(...args: Parameters<typeof openDenseRows>): Steps<number[][]> {
+  return (yield* copyRows(yield* openDenseRows(...args))) as number[][];
 }
 
 export type FeatureRows = {
@@ -189,13 +205,16 @@ export function* readFittedColumns(
   caller: string,
   X: Data,
   { names, width }: Pick<FeatureRows, 'names' | 'width'>,
-): Steps<number[][]> {
+  handleInvalid?: HandleInvalid,
+): Steps<(number[] | null)[]> {
   if (names === undefined && !isMatrix(X))
     throw configError(
       `this ${caller} was fitted to a matrix: X must be rows of numbers`,
       'a table',
     );
-  const rows = yield* readDenseRows(caller, X, names);
-  checkColumns(rows, width);
+  const dense = yield* openDenseRows(caller, X, names);
+  // As in the other models, only a table may have invalid rows.
+  const rows = yield* copyRows(dense, isMatrix(X) ? undefined : handleInvalid);
+  if (isMatrix(X)) checkColumns(rows as number[][], width);
   return rows;
 }

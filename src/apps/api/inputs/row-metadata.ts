@@ -13,8 +13,9 @@ import {
   toExposure,
 } from '../../../models/core/predict/exposure.ts';
 import { estimatorInfos } from '../estimators/estimator-info.ts';
-import { isLibraryModel } from '../fitted/library-model.ts';
+import { isLibraryModel, unwrapSearch } from '../fitted/library-model.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
+import { throwWithoutRemedy, type InvalidRowOptions } from '../options/handle-invalid.ts';
 import { openList } from '../tables/sources.ts';
 import { isNumberArray } from './caller-arrays.ts';
 import { isFlatMatrix, type FlatMatrix } from './matrix.ts';
@@ -188,29 +189,38 @@ const warnUnweighted = (subject: string, reason: string) =>
 
 /**
  * Calls a method of an estimator or a model with `options` as its last argument, if there are any. A user's own gets no
- * signal. @throws ERR_CONFIG if it has not read the offsets, without which its result is wrong
+ * signal and no `handleInvalid`. @throws ERR_CONFIG if it has not read the offsets, without which its result is wrong
  */
 export async function callWithMetadata<T>(
   [part, name]: readonly [part: object, method: string],
   data: readonly unknown[],
-  { signal, ...given }: MetadataOptions & AbortOptions & { readonly validation?: unknown },
+  {
+    signal,
+    handleInvalid,
+    ...given
+  }: MetadataOptions & AbortOptions & InvalidRowOptions & { readonly validation?: unknown },
 ): Promise<T> {
   const options: Record<string, unknown> = omitUndefined(given);
   const method = Reflect.get(part, name) as (...args: readonly unknown[]) => Promise<T>;
   const call = (last: object) =>
     method.call(part, ...data, ...(Object.keys(last).length > 0 ? [last] : []));
   const info = estimatorInfos.get(part);
-  if (info ?? isLibraryModel(part)) {
+  if (info ?? isLibraryModel(unwrapSearch(part))) {
     // The metadata also serves the wrapper's other parts, or its scores.
     if (given.sampleWeight && info?.lacks?.includes('sampleWeight'))
       warnUnweighted(part.constructor.name, 'it does not support them');
     for (const role of info?.lacks ?? []) delete options[role];
-    return call({ ...options, ...(signal && { signal }) });
+    const result = call({
+      ...options,
+      ...(signal && { signal }),
+      ...(handleInvalid === 'null' && { handleInvalid }),
+    });
+    return handleInvalid ? result : Promise.resolve(result).catch(throwWithoutRemedy);
   }
   throwIfAborted(signal);
   const unread = new Set<unknown>(Object.keys(options));
   const get = (_: object, key: string) => (unread.delete(key), options[key]);
-  const result = await call(new Proxy(options, { get }));
+  const result = await Promise.resolve(call(new Proxy(options, { get }))).catch(throwWithoutRemedy);
   const remedy = `it must read its argument ${data.length + 1}, or pass that on`;
   if (unread.has('sampleWeight')) warnUnweighted(`your own ${name}`, remedy);
   const lost = roles.find((role) => isOffset(role) && unread.has(role));

@@ -5,11 +5,14 @@ import {
   reportInvalidRows,
   type InvalidRows,
 } from '../../../base/invalid-rows.ts';
-import { msg } from '../../../base/message.ts';
+import { editText, msg } from '../../../base/message.ts';
 import { oneOf } from '../../../base/option-types.ts';
 import { emitWarning } from './emit-warning.ts';
 
 export type HandleInvalid = 'error' | 'null';
+
+/** For the calls that pass the option on. It is undefined if the user's call lacks it. */
+export type InvalidRowOptions = { readonly handleInvalid?: HandleInvalid | undefined };
 
 export const handleInvalidKeys = { handleInvalid: oneOf('error', 'null') };
 
@@ -31,11 +34,20 @@ export function reportInvalid(invalid: InvalidRows, total: number, handleInvalid
   emitWarning(formatInvalidRows(reportInvalidRows(invalid, total), total));
 }
 
-/** For a method whose result has no item for each row. @throws ERR_CONFIG if the options ask for nulls */
-export function refuseNulls(
+/** For a call that lacks the option, but predicts through one that has it. @throws the error, without the advice to use it */
+export function throwWithoutRemedy(error: unknown): never {
+  throw editMessage(error, (message) =>
+    editText(message, (text) => text.replace(`\n${remedy}`, '')),
+  );
+}
+
+/** Runs a method whose result has no item for each row. @throws ERR_CONFIG if the options ask for nulls */
+export async function withoutNulls<T>(
   method: string,
   options: { readonly handleInvalid?: unknown } | undefined,
-) {
+  predict: () => Promise<T>,
+): Promise<T> {
   if (options?.handleInvalid === 'null')
     throw configError(`handleInvalid of ${method} must be 'error'`, "'null'");
+  return predict().catch(throwWithoutRemedy);
 }

@@ -59,6 +59,9 @@ import {
 import { omitUndefined } from '../../../base/optional-fields.ts';
 import { isFlatMatrix } from '../inputs/matrix.ts';
 import type { RowOptions } from '../../../models/anywhere/row-model.ts';
+import { handleInvalidKeys, type InvalidRowOptions } from '../options/handle-invalid.ts';
+import type { WithNulls } from '../options/predict-options.ts';
+import { applyToValidRows } from './valid-rows.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 import { runMethod } from '../calls/life-cycle.ts';
 
@@ -68,7 +71,11 @@ export type FinalModel<Output, Y, P> = {
   score(X: Output, y?: Y): Promise<Metrics>;
 };
 
+/** Options of a prediction of a pipeline. */
 type CallOptions = AbortOptions & MarginOptions;
+type AnyCallOptions = CallOptions & InvalidRowOptions;
+
+const callKeys = { ...marginKeys, ...handleInvalidKeys };
 
 const scoreKeys = { ...metadataKeys, signal: true } as const;
 
@@ -79,9 +86,9 @@ export const readLabelColumn = (X: unknown, name: string) =>
 export async function applyStep(
   step: object,
   X: unknown,
-  { signal, next }: AbortOptions & { readonly next: object },
+  { next, ...options }: AbortOptions & InvalidRowOptions & { readonly next: object },
 ): Promise<unknown> {
-  const output = await callWithMetadata([step, 'transform'], [X], { signal });
+  const output = await callWithMetadata([step, 'transform'], [X], options);
   if (findFitted(step) && (isLibraryModel(next) || estimatorInfos.has(next)))
     markCaptured(output as object);
   return output;
@@ -116,14 +123,16 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** The prediction of the final model for every row. */
-  readonly predict: { (X: Input, options: CallOptions): Promise<P[]>; (X: Input): Promise<P[]> } = (
-    ...args: [X: Input, ...extra: unknown[]]
-  ) =>
+  readonly predict: {
+    (X: Input, options: WithNulls<CallOptions>): Promise<(P | null)[]>;
+    (X: Input, options: CallOptions): Promise<P[]>;
+    (X: Input): Promise<P[]>;
+  } = (...args: [X: Input, ...extra: unknown[]]) =>
     runMethod(args, ([X, ...extra]) =>
       this.#callFinal(
         'predict',
         X,
-        readAbortOptions('predict', extra, marginKeys),
+        readAbortOptions('predict', extra, callKeys),
         'model with predict',
       ),
     );
@@ -165,10 +174,23 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** Transforms the rows, and calls a method of the final model. */
-  async #applyParts<T>(name: string, [X, ...labels]: unknown[], options: MetadataOptions) {
-    const output = await applyStep(this.step, X, { signal: options.signal, next: this.model });
-    checkRowsKept(output, options);
-    return callWithMetadata<T>([this.model, name], [output, ...labels], options);
+  async #applyParts<T>(
+    name: string,
+    [X, ...labels]: unknown[],
+    { signal, handleInvalid, ...metadata }: MetadataOptions & InvalidRowOptions,
+  ) {
+    const output = await applyStep(this.step, X, { signal, handleInvalid, next: this.model });
+    checkRowsKept(output, metadata);
+    const apply = (rows: unknown, kept: MetadataOptions) =>
+      callWithMetadata<T>([this.model, name], [rows, ...labels], {
+        ...kept,
+        signal,
+        handleInvalid,
+      });
+    const mayHaveNulls = handleInvalid === 'null' && isLibraryModel(unwrapSearch(this.step));
+    if (!mayHaveNulls || !Array.isArray(output) || !output.includes(null))
+      return apply(output, metadata);
+    return applyToValidRows(output, { ...metadata, signal }, apply) as Promise<T>;
   }
 
   /** The names and the fitted steps, in order. Those of `pipeline()` are `step` and `model`. */
@@ -186,8 +208,11 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     return addHiddenEntries(Object.fromEntries(this.steps), { step: this.step, model: this.model });
   }
 
+  /** With `handleInvalid: 'null'`, a row that a step cannot read gets null. */
+  transform(X: Input, options: WithNulls<AbortOptions>): Promise<(ArrayLike<number> | null)[]>;
   /** Passes rows through all steps. @throws ERR_CONFIG unless the final model is a transformer */
-  transform(X: Input, options: AbortOptions = {}): Promise<ArrayLike<number>[]> {
+  transform(X: Input, options?: AbortOptions): Promise<ArrayLike<number>[]>;
+  transform(X: Input, options: AnyCallOptions = {}): Promise<(ArrayLike<number> | null)[]> {
     return this.#callFinal('transform', X, options, 'transformer');
   }
 
@@ -201,13 +226,19 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     return (this.model as { readonly positive?: P }).positive;
   }
 
+  /** With `handleInvalid: 'null'`, a row that a step cannot read gets null. */
+  predictProba(X: Input, options: WithNulls<CallOptions>): Promise<(number[] | null)[]>;
   /** Class probabilities of every row. @throws ERR_CONFIG unless the final model is a classifier */
-  predictProba(X: Input, options: CallOptions = {}): Promise<number[][]> {
+  predictProba(X: Input, options?: CallOptions): Promise<number[][]>;
+  predictProba(X: Input, options: AnyCallOptions = {}): Promise<(number[] | null)[]> {
     return this.#callFinal('predictProba', X, options);
   }
 
+  /** With `handleInvalid: 'null'`, a row that a step cannot read gets null. */
+  predictLogProba(X: Input, options: WithNulls<CallOptions>): Promise<(number[] | null)[]>;
   /** The logarithms of `predictProba`. @throws as `predictProba` */
-  predictLogProba(X: Input, options: CallOptions = {}): Promise<number[][]> {
+  predictLogProba(X: Input, options?: CallOptions): Promise<number[][]>;
+  predictLogProba(X: Input, options: AnyCallOptions = {}): Promise<(number[] | null)[]> {
     return this.#callFinal('predictLogProba', X, options);
   }
 
@@ -251,25 +282,31 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     );
   }
 
+  /** With `handleInvalid: 'null'`, a row that a step cannot read gets null. */
+  decisionFunction<Score extends number | number[] = number>(
+    X: Input,
+    options: WithNulls<CallOptions>,
+  ): Promise<(Score | null)[]>;
   /** The raw scores of the final classifier for every row. @throws ERR_CONFIG if it has none */
   decisionFunction<Score extends number | number[] = number>(
     X: Input,
-    options: CallOptions = {},
-  ): Promise<Score[]> {
+    options?: CallOptions,
+  ): Promise<Score[]>;
+  decisionFunction(X: Input, options: AnyCallOptions = {}): Promise<unknown[]> {
     return this.#callFinal('decisionFunction', X, options);
   }
 
   async #callFinal<T>(
     name: string,
     X: Input,
-    { signal, ...given }: CallOptions,
+    { signal, handleInvalid = 'error', ...given }: AnyCallOptions,
     kind = 'classifier',
   ): Promise<T> {
     if (typeof Reflect.get(this.model, name) !== 'function')
       throw configError(`${name} needs a pipeline that ends in a ${kind}`, 'another model');
     const call = (rows: unknown) => {
       const offsets = runToCompletion(this.#readOffsets(rows, given));
-      return this.#applyParts<T>(name, [rows], { ...offsets, signal });
+      return this.#applyParts<T>(name, [rows], { ...offsets, signal, handleInvalid });
     };
     // The column of the offsets is read apart from the others.
     const isNamed = Object.keys(pickMetadata(this.columns)).length > 0;
@@ -310,10 +347,10 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
 }
 
 declareCalls(PipelineModel, {
-  predictProba: marginKeys,
-  predictLogProba: marginKeys,
-  decisionFunction: marginKeys,
-  transform: {},
+  predictProba: callKeys,
+  predictLogProba: callKeys,
+  decisionFunction: callKeys,
+  transform: handleInvalidKeys,
   save: {},
 });
 

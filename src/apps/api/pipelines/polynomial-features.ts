@@ -34,6 +34,8 @@ import {
 } from '../../../base/steps.ts';
 import { captureData } from '../inputs/capture-input.ts';
 import { declareNoOptions, dropLabels } from '../options/resolve-options.ts';
+import { handleInvalidKeys, type InvalidRowOptions } from '../options/handle-invalid.ts';
+import type { WithNulls } from '../options/predict-options.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 
 /** Options of `PolynomialFeatures`. */
@@ -144,16 +146,21 @@ export class PolynomialFeaturesModel {
       );
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  transform(X: AnyData, options: WithNulls<AbortOptions>): Promise<(number[] | null)[]>;
   /** A sparse matrix stays sparse. */
   transform(X: SparseMatrix, options?: AbortOptions): Promise<SparseMatrix>;
   /** The products of every row. @throws ERR_CONFIG unless the rows have the columns of the training data */
   transform(X: AnyData, options?: AbortOptions): Promise<number[][]>;
-  async transform(X: AnyData, { signal }: AbortOptions = {}): Promise<number[][] | SparseMatrix> {
+  async transform(
+    X: AnyData,
+    { signal, handleInvalid = 'error' }: AbortOptions & InvalidRowOptions = {},
+  ): Promise<(number[] | null)[] | SparseMatrix> {
     checkSignal(signal, X);
     // Few rows can have many products, so only the reading depends on their number.
     if (!isSparseInput(X)) {
       const rows = await computeFromRows(X, signal, (data) =>
-        readFittedColumns(name, data, this.#state),
+        readFittedColumns(name, data, this.#state, handleInvalid),
       );
       return runCooperatively(this.#expand(rows), signal);
     }
@@ -167,12 +174,12 @@ export class PolynomialFeaturesModel {
     return runToCompletion(this.#expand(rows))[0]!;
   }
 
-  #expand(rows: readonly number[][]): Steps<number[][]> {
+  #expand(rows: readonly (number[] | null)[]): Steps<(number[] | null)[]> {
     const terms = this.#terms;
     checkCellCount(rows.length * terms.length);
     return mapInSteps(rows.length, cellCost * terms.length, (i) => {
-      const row = rows[i]!;
-      return terms.map((term) => term.reduce((product, j) => product * row[j]!, 1));
+      const row = rows[i] ?? null;
+      return row && terms.map((term) => term.reduce((product, j) => product * row[j]!, 1));
     });
   }
 
@@ -206,7 +213,7 @@ export class PolynomialFeaturesModel {
   }
 }
 
-declareCalls(PolynomialFeaturesModel, { transform: {} });
+declareCalls(PolynomialFeaturesModel, { transform: handleInvalidKeys });
 declareNoOptions(PolynomialFeaturesModel, ['transformOne']);
 
 export interface PolynomialFeaturesModel extends FittedModel {}

@@ -12,6 +12,12 @@ import type { Data } from '../inputs/selection.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
 import { runToCompletion, forEachInSteps, type Steps } from '../../../base/steps.ts';
 import { declareNoOptions } from '../options/resolve-options.ts';
+import {
+  handleInvalidKeys,
+  type HandleInvalid,
+  type InvalidRowOptions,
+} from '../options/handle-invalid.ts';
+import type { WithNulls } from '../options/predict-options.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 
 export type ColumnStatistics = Readonly<Record<'mean' | 'variance' | 'min' | 'max', number>>;
@@ -111,9 +117,15 @@ export class ScalerModel {
     this.#fitted = registerFitted(this, toProjection(state));
   }
 
+  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
+  transform(X: AnyData, options: WithNulls<AbortOptions>): Promise<(number[] | null)[]>;
   /** Scales the rows. @throws ERR_CONFIG unless they have the columns of the training data */
-  transform(X: AnyData, options: AbortOptions = {}): Promise<number[][]> {
-    return computeFromRows(X, options?.signal, (rows) => this.#mapCells(rows, scaleCell));
+  transform(X: AnyData, options?: AbortOptions): Promise<number[][]>;
+  transform(
+    X: AnyData,
+    { signal, handleInvalid = 'error' }: AbortOptions & InvalidRowOptions = {},
+  ): Promise<(number[] | null)[]> {
+    return computeFromRows(X, signal, (rows) => this.#mapCells(rows, scaleCell, handleInvalid));
   }
 
   /** Names for the columns of `transform`: those of the input. */
@@ -128,14 +140,25 @@ export class ScalerModel {
 
   /** Returns scaled rows to their original units. */
   inverseTransform(X: AnyData, options: AbortOptions = {}): Promise<number[][]> {
-    return computeFromRows(X, options?.signal, (rows) => this.#mapCells(rows, restoreCell));
+    return computeFromRows(X, options?.signal, (rows) =>
+      this.#mapCells(rows, restoreCell),
+    ) as Promise<number[][]>;
   }
 
-  *#mapCells(data: Data, map: typeof scaleCell): Steps<number[][]> {
+  *#mapCells(
+    data: Data,
+    map: typeof scaleCell,
+    handleInvalid?: HandleInvalid,
+  ): Steps<(number[] | null)[]> {
     const { name, names, columns } = this.#state;
-    const rows = yield* readFittedColumns(name, data, { names, width: columns.length });
+    const rows = yield* readFittedColumns(
+      name,
+      data,
+      { names, width: columns.length },
+      handleInvalid,
+    );
     yield* forEachInSteps(rows.length, 4 * columns.length, (row) => {
-      const cells = rows[row]!;
+      const cells = rows[row] ?? [];
       for (let j = 0; j < cells.length; j++) cells[j] = map(cells[j]!, columns[j]!);
     });
     return rows;
@@ -151,5 +174,5 @@ export class ScalerModel {
   }
 }
 
-declareCalls(ScalerModel, { transform: {}, inverseTransform: {}, save: {} });
+declareCalls(ScalerModel, { transform: handleInvalidKeys, inverseTransform: {}, save: {} });
 declareNoOptions(ScalerModel, ['transformOne']);

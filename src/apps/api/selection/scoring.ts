@@ -29,6 +29,7 @@ import {
 } from '../inputs/row-metadata.ts';
 import { briefMetrics, briefScorers } from '../fitted/brief-score.ts';
 import { findDecision } from '../fitted/decision.ts';
+import type { InvalidRowOptions } from '../options/handle-invalid.ts';
 
 /** A custom score; higher is better. It gets the fitted model, and the test rows of a fold with their labels and weights. */
 export type Scorer<Fitted, Row> = {
@@ -107,13 +108,19 @@ export function callMethod(
     X,
     metadata,
     signal,
-  }: { readonly X: unknown; readonly metadata?: MetadataOptions } & AbortOptions,
+    handleInvalid,
+  }: { readonly X: unknown; readonly metadata?: MetadataOptions } & AbortOptions &
+    InvalidRowOptions,
 ): Promise<unknown[]> {
   const key = [name, camelCase(String(name).replaceAll('_', '-'))].find(
     (one) => typeof Reflect.get(model, one) === 'function',
   );
   if (key)
-    return callWithMetadata([model, key], [X], { ...pickMetadata(metadata, isOffset), signal });
+    return callWithMetadata([model, key], [X], {
+      ...pickMetadata(metadata, isOffset),
+      signal,
+      handleInvalid,
+    });
   throw configError(
     'method must be a method of the fitted model, such as predict or predictProba',
     name,
