@@ -83,7 +83,7 @@ test('an index is disposed of after its earlier calls, and then refuses others',
   const index = new VectorIndex();
   const earlier = index.upsert('a', [1, 2]).then(() => 'added');
   await index[Symbol.asyncDispose]();
-  assert.is(await Promise.race([earlier, 'waits']), 'added');
+  assert.is(await Promise.race([earlier, Promise.resolve('waits')]), 'added');
   await assertRefused(() => index.search([1, 2]), 'disposed');
   await assertRefused(() => index.size, 'disposed');
 });
