@@ -56,6 +56,8 @@ export function assertListItems(
   itemLevels: readonly number[],
 ): void {
   for (let i = 1; i < repetitions.length; i++) {
+    // DuckDB repeats a null array of fixed size for each of its items.
+    if (definitions[i - 1] === definitions[i]) continue;
     if (Math.min(definitions[i - 1]!, definitions[i]!) < itemLevels[repetitions[i]!]!)
       throw new RangeError('an empty list has items');
   }
