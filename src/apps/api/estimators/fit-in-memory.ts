@@ -159,7 +159,7 @@ export async function trainInMemory(exits: ExitStack, resolved: ResolvedFit<Load
   const isComplete = host.endedBy === undefined;
   exits.defer((failure) => failure ?? fit.checkpoint?.end(isComplete));
   const warning = isComplete ? warnIfUnconverged(model.name, outcome) : undefined;
-  if (warning !== undefined) session.warn(warning);
+  if (warning !== undefined) session.warn(warning, 'NOT_CONVERGED');
   const notes = [...(loaded.read?.notes ?? []), ...(resolved.notes ?? [])];
   if (chosen) notes.push(describeChoice(chosen));
   const fitted = await extractFitted(

@@ -97,7 +97,7 @@ export type Session = {
   /** Called after each trial, with the number of candidates that it has scored. */
   onTrial?(trial: TrialReport): void;
   /** With a `code`, an estimator also emits it as a process warning. */
-  warn(text: Message, code?: 'WORSE_THAN_CONSTANT'): void;
+  warn(text: Message, code?: 'NOT_CONVERGED' | 'WORSE_THAN_CONSTANT'): void;
   /** Prints a note during the training. */
   say?(text: Message, how?: { readonly transient: true }): void;
   /** First characters of training documents, by document number; documents without texts are left out. */
