@@ -34,6 +34,7 @@ type Reasons = {
     | 'makePipeline'
     | 'makeScorer'
     | 'pipeline'
+    | 'withWarnings'
     | `${string}.${'clone' | 'getParams' | 'setParams' | 'getNSplits'}`;
   'looks up or copies what the model has stored':
     | `${string}.${'evalsResult' | 'truncate' | 'weightOf' | 'getFeatureNamesOut'}`

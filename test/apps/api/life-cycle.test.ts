@@ -36,10 +36,11 @@ const createCall = (
   ...args: unknown[]
 ): AsyncCall => ({
   name,
-  prepare:
-    async () =>
-    async (options, caller = (own, given) => own(...given)) =>
-      caller(call as () => unknown, args.with(-1, { ...(args.at(-1) as object), ...options })),
+  prepare: () =>
+    Promise.resolve(
+      async (options, caller = (own, given) => own(...given)) =>
+        await caller(call, args.with(-1, { ...(args.at(-1) as object), ...options })),
+    ),
 });
 
 const fitWith = (Type: new (params: never) => { fit(...args: never[]): unknown }, params: object) =>
@@ -165,7 +166,7 @@ async function checkBesideLongJobs(
   const starts = await Array.fromAsync(calls, ({ prepare }) => prepare(rows));
   await withLongJobs(more, async () => {
     const faults = await settleAll(starts.map(check));
-    await checkEach(calls, async (call) => faults[calls.indexOf(call)]);
+    await checkEach(calls, (call) => Promise.resolve(faults[calls.indexOf(call)]));
   });
 }
 

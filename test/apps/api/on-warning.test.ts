@@ -78,7 +78,7 @@ test('a call fails with the error of its handler, even in a search', async () =>
   const fail = () => {
     throw error;
   };
-  for (const onWarning of [fail, async () => fail()]) {
+  for (const onWarning of [fail, () => Promise.resolve().then(fail)]) {
     const search = P.gridSearch(hasty, { C: [1, 2] }, X, y, { cv: 2, onWarning });
     assert.is(await search.catch((thrown) => thrown), error);
   }

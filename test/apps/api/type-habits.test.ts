@@ -84,7 +84,7 @@ export async function misspellNames(scoring: string): Promise<unknown[]> {
     // @ts-expect-error -- no metric
     new P.GridSearchCV(estimator, { maxDepth: [2] }, { scoring: 'rocauc' }),
     named.fit(customers, 'age'),
-    named.fit(customers as object[], 'age' as string),
+    named.fit(customers as object[], String('age')),
     new P.Ridge({ table: { drop: [scoring] } }).fit(customers, 'age'),
     // @ts-expect-error -- no column
     new P.Ridge({ table: { drop: ['id', 'nmae'] } }).fit(customers, 'age'),
