@@ -79,6 +79,7 @@ export type ReadingRules = Pick<
   | 'examinesSkippedRows'
   | 'keepsLabelTexts'
   | 'mergesMarkers'
+  | 'appendsClasses'
   | 'ignoresSigns'
   | 'imputesUnreadable'
   | 'keepsUnixTimes'

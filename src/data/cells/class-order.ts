@@ -42,5 +42,11 @@ export function sortClassNames(names: readonly string[]): string[] {
 }
 
 /** The classes of a warm start. Without new ones they stay as they are, since a few models cannot be reordered. */
-export const addClassNames = (known: readonly string[], added: readonly string[]): string[] =>
-  added.length === 0 ? [...known] : sortClassNames([...known, ...added]);
+export function addClassNames(
+  known: readonly string[],
+  added: readonly string[],
+  appends = false,
+): string[] {
+  const names = [...known, ...added];
+  return appends || added.length === 0 ? names : sortClassNames(names);
+}

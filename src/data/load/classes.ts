@@ -53,8 +53,12 @@ export function buildClassMap(
 }
 
 /** The known classes, and the labels that are none of them. */
-export function extendClasses(known: readonly string[], texts: Iterable<string>): string[] {
-  return addClassNames(known, buildClassMap(new Set(texts), known).unknownClasses);
+export function extendClasses(
+  known: readonly string[],
+  texts: Iterable<string>,
+  appends = false,
+): string[] {
+  return addClassNames(known, buildClassMap(new Set(texts), known).unknownClasses, appends);
 }
 
 /** The field `unknownClasses` of a data set; absent if there are none. */
@@ -68,7 +72,10 @@ export const pickUnknownClasses = ({
 /** Finds the classes of samples. Warns of unknown labels, and of labels that differ only in spelling. */
 export function buildSampleClassMap(texts: ReadonlySet<string>, options: SamplesOptions) {
   const { like, table, extend } = options;
-  const known = like && extend === true ? extendClasses(like.classes, texts) : like?.classes;
+  const known =
+    like && extend === true
+      ? extendClasses(like.classes, texts, options.appendsClasses)
+      : like?.classes;
   const classMap = buildClassMap(
     texts,
     known,

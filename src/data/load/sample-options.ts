@@ -92,6 +92,8 @@ export type SamplesOptions = LoadOptions &
     readonly keepsUnixTimes?: boolean | undefined;
     /** Markers such as NA are no categories of a feature, even in a source with types. */
     readonly mergesMarkers?: boolean | undefined;
+    /** With `extend`: new classes follow the known ones. */
+    readonly appendsClasses?: boolean | undefined;
     /** Rows of weight 0 stay, the weights' column stays as zeros, and the weights keep their scale. */
     readonly keepsWeightLayout?: boolean | undefined;
     /** The training set, when loading data for a trained model. */

@@ -47,6 +47,8 @@ const readingChanges = [
   'normalizedWords',
   // In a source with types, markers such as NA are categories.
   'markerCategories',
+  // A warm start sorts new classes in.
+  'sortedClasses',
 ] as const;
 
 export type Change = (typeof trainingChanges | typeof readingChanges)[number];
@@ -94,6 +96,7 @@ function upgradeReading(
     ...(predates('numberedParts') && { keepsUnnamedParts: true }),
     ...(predates('normalizedWords') && { keepsRawWords: true, inheritsNoOptions: true }),
     ...(predates('markerCategories') && { mergesMarkers: true }),
+    ...(predates('sortedClasses') && { appendsClasses: true }),
     ...(predates('skipRules') && { examinesSkippedRows: true }),
   };
 }

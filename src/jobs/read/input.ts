@@ -113,6 +113,7 @@ export type ReadContext = Pick<
   | 'examinesSkippedRows'
   | 'keepsLabelTexts'
   | 'mergesMarkers'
+  | 'appendsClasses'
   | 'ignoresSigns'
   | 'imputesUnreadable'
   | 'keepsUnixTimes'

@@ -13,6 +13,7 @@ import {
   LatentDirichletAllocation,
   load,
   MatrixFactorization,
+  MLPClassifier,
   UMAP,
 } from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
@@ -160,6 +161,21 @@ test('other rows are still refused', async () => {
     (error: SystemError) => error.message,
   );
   assert.match(message, 'the data has changed');
+});
+
+test('a warm start of 2.0.0 keeps the parameters of a new class with that class', async () => {
+  const folder = join(releases, '356734dba/checkpoints/added-class');
+  const X = upTo(200).map((i) => [(i % 4) + ((i * 7) % 5) / 4, (i * 11) % 13]);
+  const y = upTo(200).map((i) => ['login', 'shipping', 'billing', 'return'][i % 4]!);
+  const warmStart = await load(join(folder, 'model'), MLPClassifier);
+  const model = await withFolder((work) => {
+    const checkpoint = join(work, 'state');
+    cpSync(join(folder, 'state'), checkpoint, { recursive: true });
+    const options = { hiddenLayerSizes: [4], maxIter: 300, tol: 0, threads: 1 };
+    return new MLPClassifier({ ...options, warmStart, checkpoint }).fit(X, y);
+  });
+  assertObjective(model, 0.23488099847081087);
+  assert.equal(await model.predict(X.slice(0, 3)), y.slice(0, 3));
 });
 
 test.run();

@@ -119,16 +119,20 @@ export function* findLabelledRows(lists: readonly ScannedLabels[], count: number
   return { kept: rows.subarray(0, kept), warnings: [withCode('SKIPPED_ROWS', warning)] };
 }
 
-type ModelOptions = Pick<SamplesOptions, 'like' | 'extend' | 'keepsLabelTexts'>;
+type ModelOptions = Pick<SamplesOptions, 'like' | 'extend' | 'keepsLabelTexts' | 'appendsClasses'>;
 
 /** The classes, and the target of each of the distinct labels. */
 function encodeClasses(
   distinct: readonly ClassLabel[],
-  { like, extend, keepsLabelTexts }: ModelOptions,
+  { like, extend, keepsLabelTexts, appendsClasses }: ModelOptions,
 ) {
   if (like === undefined) return (keepsLabelTexts ? indexLabelTexts : indexLabels)(distinct);
   if (extend !== true) return { ...encodeLabels(distinct, like.classes), classes: like.classes };
-  const names = addClassNames(like.classes, encodeLabels(distinct, like.classes).unknownClasses);
+  const names = addClassNames(
+    like.classes,
+    encodeLabels(distinct, like.classes).unknownClasses,
+    appendsClasses,
+  );
   return { ...encodeLabels(distinct, names), classes: restoreClassTypes(names, distinct) };
 }
 

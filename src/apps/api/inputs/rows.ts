@@ -122,6 +122,7 @@ export type RowsOptions = Pick<
   | 'extend'
   | 'keepsColumns'
   | 'keepsLabelTexts'
+  | 'appendsClasses'
   | 'isIncremental'
 > & {
   readonly labels: Labelling;
