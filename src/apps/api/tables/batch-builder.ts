@@ -4,7 +4,7 @@ import { attempt } from '../../../base/attempt.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { areIntegerTexts, nameTagColumn, TagDetector } from '../../../data/cells/integer-tags.ts';
-import { formatTruncatedList, sumBy } from '../../../base/lists.ts';
+import { formatTruncatedList, incrementCount, sumBy } from '../../../base/lists.ts';
 import { listParentNames, toVectorName, isVectorText } from '../../../data/cells/lists.ts';
 import {
   expandVector,
@@ -46,6 +46,7 @@ export type Field = {
   hasWords: boolean;
   /** The number of rows that have given it a cell, which may be null. */
   cells: number;
+  nulls: number;
   /** 1 if each row must have it, else 0. */
   readonly required: number;
 };
@@ -146,6 +147,7 @@ export class BatchBuilder {
         isVector: this.#rules.isVector(name),
         hasWords: false,
         cells: 0,
+        nulls: 0,
         required: Number(this.#required.has(name)),
       };
       byKey.set(key, field);
@@ -174,6 +176,7 @@ export class BatchBuilder {
     (field.column ?? this.#openColumn(field)).put(this.rows, cell);
     // JSON drops a key whose value is undefined.
     if (value !== undefined) this.#countCell(field);
+    if (value === null) field.nulls += 1;
   }
 
   #countCell(field: Field): void {
@@ -372,11 +375,15 @@ export class BatchBuilder {
   /** Those of the columns `names` that some rows lack. A row with null for a nested object has all its columns. */
   listAbsent(names: readonly string[]): string[] {
     const cells = new Map<string, number>();
-    for (const field of this.#fields)
-      cells.set(field.name, (cells.get(field.name) ?? 0) + field.cells);
+    const nulls = new Map<string, number>();
+    for (const field of this.#fields) {
+      incrementCount(cells, field.name, field.cells);
+      incrementCount(nulls, field.name, field.nulls);
+    }
     // A list of tags was counted as a vector.
     const count = (name: string) =>
-      sumBy([...listParentNames(name), name, `${name}.0`], (key) => cells.get(key) ?? 0);
+      sumBy([name, `${name}.0`], (key) => cells.get(key) ?? 0) +
+      sumBy(listParentNames(name), (parent) => nulls.get(parent) ?? 0);
     return names.filter((name) => count(name) < this.firstRow + this.rows);
   }
 }
