@@ -6,10 +6,11 @@ import { createHash } from 'node:crypto';
 export const computeChecksum = (compact: string): string =>
   createHash('sha256').update(compact).digest('hex');
 
-export const addChecksum = <Content extends object>(content: Content) => ({
-  ...content,
-  checksum: computeChecksum(JSON.stringify(content)),
-});
+/** Replaces the checksum that `content` may have been read with. */
+export function addChecksum<Content extends object>(content: Content) {
+  const compact = JSON.stringify({ ...content, checksum: undefined });
+  return { ...content, checksum: computeChecksum(compact) };
+}
 
 /**
  * `sealed`: the content is unchanged. `unsealed`: it is of a release that wrote no checksum, and only `unsealedKeys`. Damage
