@@ -289,7 +289,7 @@ test('docs: links lead to existing files and headings', () => {
 
 /** Options of other programs that pages speak of. */
 const foreign =
-  /--(shared-memory|global-base|mpi|bind-to|nnodes|no-python|cpus-per-task|signal|nodes|ntasks|time|requeue|open-mode|host|max-old-space-size|allow-git|allow-worker|save-dev|external|logdir|use-env-proxy|pty|experimental-wasm-revectorize|experimental-vm-modules)\b/;
+  /--(shared-memory|global-base|mpi|bind-to|nnodes|no-python|cpus-per-task|signal|nodes|ntasks|time|requeue|open-mode|host|max-old-space-size|allow-git|permission|allow-(worker|fs-read|fs-write|net|child-process)|save-dev|external|logdir|use-env-proxy|pty|experimental-wasm-revectorize|experimental-vm-modules)\b/;
 
 test('docs: every documented option exists', () => {
   const own = [

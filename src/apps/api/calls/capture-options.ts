@@ -5,7 +5,7 @@ import { copyArray } from '../inputs/caller-arrays.ts';
 import { roles } from '../inputs/roles.ts';
 import { copyOptions, optionsObject } from '../options/resolve-options.ts';
 
-/** Options with rows, or a value for each row. Their readers capture them: see inputs/capture-input.ts. */
+/** Options with rows, or a value for each row. Their readers capture them. */
 const dataOptions: ReadonlySet<string> = new Set([
   ...roles,
   'data',

@@ -93,10 +93,10 @@ import { captureOptions } from '../calls/capture-options.ts';
 import { captureLabels } from '../inputs/capture-input.ts';
 
 /** A user's rating of an item. */
-export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user' | 'rating'> & {
-  /** For a model of implicit feedback, the default is 1. */
-  readonly rating?: N;
-};
+export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
+
+/** An item of a new user's history. For a model of implicit feedback, an event without a `rating` counts as 1. */
+type HistoryItem = Omit<ItemRating<AnyId, AnyNumber>, 'rating'> & { readonly rating?: AnyNumber };
 
 /** Options of `MatrixFactorizationModel.recommend` and `similarItems`. */
 export type RecommendOptions<Item = Id> = AbortOptions & {
@@ -227,7 +227,7 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
    * left out.
    */
   async recommend(
-    user: AnyId | readonly ItemRating<AnyId, AnyNumber>[],
+    user: AnyId | readonly HistoryItem[],
     options: RecommendOptions<Item> = {},
   ): Promise<Recommendation<Item>[]> {
     const { top = 10, minRatings = 1, signal } = resolveOptions('recommend', options, listKeys);
@@ -329,7 +329,7 @@ declareCalls(MatrixFactorizationModel, {
 
 /** Selects ratings of items that the model knows, and subtracts its offset. */
 function selectKnownRatings(
-  ratings: readonly ItemRating<AnyId, AnyNumber>[],
+  ratings: readonly HistoryItem[],
   items: IdMap,
   { facts }: Fitted<MfFacts>,
 ): UserRating[] {

@@ -26,6 +26,8 @@ import { declareNoOptions } from '../options/resolve-options.ts';
 import type { ClassificationScores } from '../metrics/scores.ts';
 import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
 import type {
+  Predicted,
+  PredictOptionsWith,
   AnyPredictOptions,
   WithNulls,
   PredictOneOptions,
@@ -50,6 +52,7 @@ import { listForestTrees, predictStages } from './ensemble-members.ts';
 import type { TreeMembers } from './tree-members.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedData, CheckedRow, FittedOn, Noted } from './row-types.ts';
+import type { HandleInvalid } from '../options/handle-invalid.ts';
 import { truncateModel } from './truncate.ts';
 import { isInFamily } from '../../../models/traits/families.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
@@ -156,18 +159,13 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     return classIndex === 1 ? weights[row]! : -weights[row]!;
   }
 
-  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null. */
-  predict<R extends AnyRow, Columns = unknown>(
-    this: Noted<FittedOn<Columns>>,
-    X: CheckedData<R, Columns>,
-    checks: WithNulls,
-  ): Promise<(L | null)[]>;
+  // One signature, with the type parameters of a regression's: otherwise a union of both models has no callable `predict`.
   /** The most likely label of every row. @throws ERR_CONFIG when X lacks columns. */
-  predict<R extends AnyRow, Columns = unknown>(
+  predict<R extends AnyRow, Columns = unknown, Invalid extends HandleInvalid = 'error'>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
-    checks?: PredictOptions,
-  ): Promise<L[]>;
+    checks?: PredictOptionsWith<Invalid>,
+  ): Promise<Predicted<L, NoInfer<Invalid>>>;
   predict<R extends AnyRow>(X: Data<R>, checks: AnyPredictOptions = {}): Promise<(L | null)[]> {
     return this.#predictor.predict(X, checks);
   }

@@ -23,6 +23,8 @@ import {
   type OptionKeys,
 } from '../options/resolve-options.ts';
 import {
+  type Predicted,
+  type PredictOptionsWith,
   type AnyPredictOptions,
   type WithNulls,
   predictOptionKeys,
@@ -43,6 +45,7 @@ import type { TreeMembers } from './tree-members.ts';
 import { type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedData, CheckedRow, FittedOn, Noted } from './row-types.ts';
+import type { HandleInvalid } from '../options/handle-invalid.ts';
 import { truncateModel } from './truncate.ts';
 import { declareCalls } from '../calls/declare-calls.ts';
 
@@ -161,35 +164,23 @@ export class RegressionModel {
    * The predicted numbers. With `interval: true`, each comes with the bounds of its prediction interval.
    * @throws ERR_CONFIG when X lacks columns, or the model has no interval.
    */
-  predict<R extends AnyRow, Columns = unknown>(
+  predict<R extends AnyRow, Columns = unknown, Invalid extends HandleInvalid = 'error'>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
-    checks: WithInterval,
-  ): Promise<PredictionInterval[]>;
+    checks: PredictOptionsWith<Invalid, WithInterval>,
+  ): Promise<Predicted<PredictionInterval, NoInfer<Invalid>>>;
   /** With `quantiles: true`, a list for each row, in the order of `quantiles`. It never descends. */
-  predict<R extends AnyRow, Columns = unknown>(
+  predict<R extends AnyRow, Columns = unknown, Invalid extends HandleInvalid = 'error'>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
-    checks: WithQuantiles,
-  ): Promise<number[][]>;
-  /** With `handleInvalid: 'null'`, a row that the model cannot read gets null in place of its interval. */
-  predict<R extends AnyRow>(
-    X: Data<R>,
-    checks: WithNulls<WithInterval>,
-  ): Promise<(PredictionInterval | null)[]>;
-  /** The same for quantiles. */
-  predict<R extends AnyRow>(
-    X: Data<R>,
-    checks: WithNulls<WithQuantiles>,
-  ): Promise<(number[] | null)[]>;
-  /** The same for point predictions. */
-  predict<R extends AnyRow>(X: Data<R>, checks: WithNulls): Promise<(number | null)[]>;
+    checks: PredictOptionsWith<Invalid, WithQuantiles>,
+  ): Promise<Predicted<number[], NoInfer<Invalid>>>;
   /** Without `interval`, returns one point prediction per row. */
-  predict<R extends AnyRow, Columns = unknown>(
+  predict<R extends AnyRow, Columns = unknown, Invalid extends HandleInvalid = 'error'>(
     this: Noted<FittedOn<Columns>>,
     X: CheckedData<R, Columns>,
-    checks?: PredictOptions,
-  ): Promise<number[]>;
+    checks?: PredictOptionsWith<Invalid>,
+  ): Promise<Predicted<number, NoInfer<Invalid>>>;
   predict<R extends AnyRow>(
     X: Data<R>,
     checks: AnyPredictOptions & Views = {},

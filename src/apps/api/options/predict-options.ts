@@ -29,6 +29,18 @@ export type WithNulls<Options = PredictOptions> = Omit<Options, 'handleInvalid'>
 /** For the implementations of overloaded methods. */
 export type AnyPredictOptions = PredictOptions | WithNulls;
 
+/** Options of `predict`, whose result has `null` for unreadable rows if `Invalid` is `'null'`. */
+export type PredictOptionsWith<Invalid, Options = PredictOptions> = Omit<
+  Options,
+  'handleInvalid'
+> & {
+  /** What a row that the model cannot read gives: `'error'` fails the call, and with `'null'` a warning lists the errors. Default: `'error'`. */
+  readonly handleInvalid?: Invalid;
+};
+
+/** The predictions for the rows, by the option `handleInvalid`. */
+export type Predicted<Value, Invalid> = (Value | (Invalid extends 'null' ? null : never))[];
+
 export const predictOptionKeys: OptionKeys<PredictOptions> = {
   ...handleInvalidKeys,
   strict: 'boolean',
