@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { sumBy } from '../../../src/base/lists.ts';
 import { close, load } from '../../../src/index.ts';
 import { drawRows, drawTestRows, drawTrainingRows, sortRows, type Row } from './datasets.ts';
 import {
@@ -251,6 +252,30 @@ for (const model of ['svm', 'mlr']) {
     }
   });
 }
+
+/** The mean prediction of a class that the batch lacks, on the batch's rows, and the batch's share. */
+async function measureAbsentRates(model: string) {
+  const variant = variants.find(({ name }) => name === `${model} multiclass mixed`)!;
+  const earlier = drawRows(variant, { seed: 5 });
+  const first = await fit(variant, { rows: earlier });
+  const rows = drawRows(variant, { seed: 7 }).filter(({ y }) => y !== 'large');
+  const updated = await fit(variant, { rows, options: formatWarmStart(first) });
+  const measure = async (own: Fit) =>
+    sumBy(await predict(own, rows), ({ large = 0 }) => large) / rows.length;
+  const share = rows.length / (earlier.length + rows.length);
+  return { before: await measure(first), after: await measure(updated), share };
+}
+
+test("mlr: an absent class gets rarer by the batch's share", async () => {
+  const { before, after, share } = await measureAbsentRates('mlr');
+  const wanted = (1 - share) * before;
+  assert.ok(Math.abs(after / wanted - 1) < 0.01, `${before} became ${after}, not ${wanted}`);
+});
+
+test('svm: an absent class gets rarer, but is still predicted', async () => {
+  const { before, after } = await measureAbsentRates('svm');
+  assert.ok(after > 0 && after < before, `${before} became ${after}`);
+});
 
 test('a network warns of a batch that lacks a class', async () => {
   const net = variants.find(({ name }) => name === 'dnn multiclass table')!;

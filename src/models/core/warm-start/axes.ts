@@ -67,6 +67,8 @@ export type PartialUpdate = UpdateStart & {
   readonly data: Samples;
   readonly fitted: TrainedModel;
   readonly share: number;
+  /** Nothing may change but the intercepts of the classes without rows. */
+  readonly lowersAbsent?: true;
 };
 
 /** For a model whose training fits the batch alone: see limit-update.ts. All hosts call its functions. */
@@ -102,7 +104,7 @@ export type Axes<Facts extends AnyFacts = AnyFacts> = {
   /** The parameters that serve all categories, such as "hidden layers". Training them also affects absent ones. */
   readonly sharedParameters?: string;
   readonly refit?: Refit<Facts> | undefined;
-  /** For a classifier that limits its own update: a copy with a number added to each class's score. See class-rates.ts. */
+  /** For a classifier whose scores are log odds: a copy with a number added to each class's score. See class-rates.ts. */
   readonly shiftScores?:
     | ((arena: Arena, model: TrainedModel, shifts: readonly number[]) => TrainedModel)
     | undefined;

@@ -16,6 +16,8 @@ type RateUpdate<Trained> = {
   readonly data: Samples;
   /** The batch's share of all rows. */
   readonly share: number;
+  /** Undefined if the model chooses it. */
+  readonly learningRate: number | undefined;
   /** The factors of the rows' weights by class, unless the weights include them. */
   readonly classWeights?: ArrayLike<number>;
   readonly from: Trained;
@@ -30,6 +32,8 @@ export const toOutputShifts = (shifts: readonly number[], outputs: number): read
 
 /** Each round predicts the batch. Well separated classes would need more, and are left nearer to their saved rates. */
 const maxRounds = 6;
+/** A shift is at most this many times the learning rate, so a rate that is meant to hold the model still does. */
+const maxSteps = 10_000;
 /** Terms are rounded to multiples of this. Their sums are then exact, and so the same on any number of hosts. */
 const quantum = 2 ** -32;
 
@@ -73,6 +77,7 @@ export async function findRateShifts<Trained>(
   // Class weights can make a batch weigh more or less than its rows.
   const weight = (share * actual.reduce((sum, rows) => sum + rows)) / data.rows;
   const part = weight / (1 - share + weight);
+  const limit = maxSteps * (update.learningRate ?? Infinity);
   let shifts = saved.map(() => 0);
   for (let round = 0; round < maxRounds; round++) {
     const mark = arena.mark();
@@ -82,7 +87,7 @@ export async function findRateShifts<Trained>(
       const wanted = (1 - part) * saved[k]! + part * actual[k]!;
       return Math.log((wanted + quantum) / (sum + quantum));
     });
-    shifts = shifts.map((shift, k) => shift + steps[k]!);
+    shifts = shifts.map((shift, k) => Math.max(-limit, Math.min(shift + steps[k]!, limit)));
     if (steps.every((step) => Math.abs(step) < part / 100)) break;
   }
   return shifts;

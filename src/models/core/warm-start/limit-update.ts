@@ -144,14 +144,18 @@ async function keepShare(
   update: Update,
   part: Pick<PartialUpdate, 'data' | 'fitted' | 'share'>,
 ): Promise<TrainedModel> {
-  const { axes, from, rows, newClasses } = update;
-  const trained = await (axes.refit!.blend ?? keepSaved)(session, { ...update, ...part });
-  // A new class would otherwise take the rows of the absent ones.
-  if (newClasses.length > 0 && rows.includes(0)) {
-    const units = await measureColumnUnits(session, part.data, axes);
-    keepAbsentClasses(session.host.arena, { from, tensors: trained.tensors }, { ...update, units });
-  }
-  return trained;
+  const { axes, from, request, rows, newClasses } = update;
+  const { blend = keepSaved } = axes.refit!;
+  const trained = await blend(session, { ...update, ...part });
+  const omitsClass = lacksClasses(request) && !hasOneClass(request);
+  if (!omitsClass && !(newClasses.length > 0 && rows.includes(0))) return trained;
+  // The batch says that an absent class is rarer, but nothing of its boundary. A new class would even take its rows.
+  const { tensors } = trained;
+  const units = await measureColumnUnits(session, part.data, axes);
+  keepAbsentClasses(session.host.arena, { from, tensors }, { ...update, units });
+  if (!omitsClass || request.options['fit-intercept'] === false) return trained;
+  if (axes.shiftScores) return matchClassRates(session, update, { ...part, fitted: trained });
+  return blend(session, { ...update, ...part, from: { ...from, tensors }, lowersAbsent: true });
 }
 
 /** The validation loss at each share of the update. */
@@ -220,7 +224,7 @@ async function chooseShare(session: Session, update: Update): Promise<number> {
   return share;
 }
 
-/** For a model that has limited its own update to `share`: gives its classes their rates. All hosts must call this. */
+/** Gives the classes their rates after an update that is limited to `share`. All hosts must call this. */
 export async function matchClassRates(
   session: Session,
   batch: Batch,
@@ -234,6 +238,7 @@ export async function matchClassRates(
   const shifts = await findRateShifts(session, {
     data: request.data,
     share,
+    learningRate: request.options['learning-rate'] as number | undefined,
     classWeights: listClassFactors(batch),
     from,
     predict: (own, trained, part) => model.predict(own, trained, part, { probabilities: true }),

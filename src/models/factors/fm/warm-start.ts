@@ -99,7 +99,7 @@ function blendRows(
  */
 async function matchClassRates(
   session: Session,
-  { data, from }: FmRequest,
+  { data, from, options: { learningRate } }: FmRequest,
   {
     share,
     ...trained
@@ -116,7 +116,7 @@ async function matchClassRates(
   };
   const shiftScores = (shifts: readonly number[]) =>
     replaceFloats(arena, even, { intercept: shiftIntercept(shifts) });
-  const update = { data, share, from: from!, predict: predictFm, shiftScores };
+  const update = { data, share, learningRate, from: from!, predict: predictFm, shiftScores };
   trained.intercept.set(shiftIntercept(await findRateShifts(session, update)));
   arena.release(mark);
 }

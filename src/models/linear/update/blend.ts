@@ -99,7 +99,7 @@ function storeColumns(
   update: PartialUpdate,
   { open, initial }: { readonly open: readonly OpenColumn[]; readonly initial: Float64Array },
 ): ListedColumns {
-  const { from, fitted, request, share, newClasses } = update;
+  const { from, fitted, request, share, newClasses, rows, lowersAbsent } = update;
   const { options, data } = request;
   const [outputs, width] = [countOutputs(from), padOutputs(countOutputs(from))];
   const earlier = (compareClassWeights(update) * weightOf(data) * (1 - share)) / share;
@@ -115,6 +115,7 @@ function storeColumns(
         ? options['fit-intercept'] === false
         : keepsZeros && initial[index * width + k] === 0 && !isSelected;
     if (isFixed || k >= outputs) return Infinity;
+    if (lowersAbsent && (index < data.columns || rows[k]! > 0)) return Infinity;
     return batchSquare + (isNewClass || square === 0 ? 0 : earlier * square);
   };
   const store = (length: number, value: (column: OpenColumn, k: number) => number) => {
