@@ -25,6 +25,7 @@ export function createWebContext(script: string, more: object = {}): WebContext 
     },
     Response,
     TextDecoder,
+    URL,
     TextEncoder,
     clearInterval,
     clearTimeout,

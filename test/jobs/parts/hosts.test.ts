@@ -71,12 +71,18 @@ for (const [define, training, lines] of cases) {
   );
 }
 
-test('a host whose parts all lack a column of the model reads it as missing', () =>
+test('a host whose parts all lack an optional column reads it as missing', () =>
   withFolder(async (folder) => {
-    writeFileSync(join(folder, 'events.csv'), events);
+    // Some training rows lack `visits` too, so it is optional.
+    const training = upTo(300).map((i) => ({
+      age: (37 * i) % 61,
+      ...(i % 10 > 0 && { visits: i % 17 }),
+      clicked: ((37 * i) % 61) + 3 * (i % 17) > 55,
+    }));
+    writeFileSync(join(folder, 'events.json'), JSON.stringify(training));
     await runOnHosts(
       folder,
-      `train boosting ${labelled} --n-estimators 10 --early-stopping=auto --out m --quiet`,
+      `train boosting events.json --label clicked --n-estimators 10 --early-stopping=auto --out m --quiet`,
     );
     mkdirSync(join(folder, 'in'));
     for (const part of upTo(20)) {

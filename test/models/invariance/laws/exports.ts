@@ -55,6 +55,7 @@ export type Metric = {
 const others = Object.values({
   'called by the laws': `clone close convert exportText jsonSchemaOf load makeBlobs makeClassification
     makePipeline makeScorer toBytes SystemError`,
+  'only routes warnings': 'withWarnings',
   'other names, and other forms of these': `Pipeline pipeline outOfRangeFeatures auc`,
   'files, whose models are the cells of table.ts': `train readCsv readTable exitCodeOf`,
   'no estimator; its own test compares it with a Map': 'VectorIndex',
