@@ -21,9 +21,12 @@ function countComments({ declarations }) {
   return new Set(comments.filter(Boolean)).size;
 }
 
+/** An editor offers no members of these in an object literal. */
+const isCallable = (type) => checker.getSignaturesOfType(type, SignatureKind.Call).length > 0;
+
 const listObjects = (type) =>
   (type.isUnionType() ? type.getTypes() : [type]).filter(
-    (each) => each.isObjectType() || each.isIntersectionType(),
+    (each) => (each.isObjectType() || each.isIntersectionType()) && !isCallable(each),
   );
 
 /** Options whose value is an object of further options. */

@@ -10,7 +10,10 @@ import type { RegressionModel } from '../fitted/regression-model.ts';
 import type { AnyData, AnyRow, ColumnOf, Data, InferredData } from '../inputs/rows.ts';
 import type { FitCallOptions } from './validation-rows.ts';
 import type { WeightOptions, MetadataOptions } from '../inputs/row-values.ts';
-import type { FittedOn, NamesColumnsOf } from '../fitted/row-types.ts';
+import type { FittedOn, NamedIn } from '../fitted/row-types.ts';
+
+/** Several labels or targets for each row. */
+type LabelRows<Cell> = readonly (readonly Cell[])[];
 
 /** The label type of column T in rows of type R. */
 type ColumnLabel<R, T> = R extends unknown ? Extract<R[T & keyof R], ClassLabel> : never;
@@ -46,9 +49,9 @@ export interface Classifier<Params, Extra = unknown>
    * @throws ERR_CONFIG for invalid arguments, ERR_DATA for unusable labels, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList, Cell = unknown>(
-    this: NamesColumnsOf<R>,
+    this: NamedIn<R>,
     X: Data<R>,
-    y: ColumnOf<R, T> | Y | readonly (readonly Cell[])[],
+    y: ColumnOf<R, T> | Y | LabelRows<Cell>,
     options?: FitCallOptions,
   ): Promise<
     ByShape<
@@ -69,9 +72,9 @@ export interface Regressor<Params, Extra = unknown>
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList, Cell = unknown>(
-    this: NamesColumnsOf<R>,
+    this: NamedIn<R>,
     X: Data<R>,
-    y: ColumnOf<R, T> | Y | readonly (readonly Cell[])[],
+    y: ColumnOf<R, T> | Y | LabelRows<Cell>,
     options?: FitCallOptions,
   ): Promise<
     ByShape<Cell, RegressionModel & Extra & FittedOn<Omit<R, TargetName<T, Y>>>, MultiOutputModel>
@@ -86,7 +89,7 @@ export interface SupervisedTransformer<Params, Model> extends BuiltInEstimator<P
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList, _Cell = unknown>(
-    this: NamesColumnsOf<R>,
+    this: NamedIn<R>,
     X: Data<R>,
     y: ColumnOf<R, T> | Y,
     options?: MetadataOptions,
@@ -107,7 +110,7 @@ export interface UnsupervisedEstimator<Params, Model> extends BuiltInEstimator<P
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const _T extends string, _Y extends LabelList, _Cell = unknown>(
-    this: NamesColumnsOf<R>,
+    this: NamedIn<R>,
     X: InferredData<R>,
     y?: unknown,
     options?: MetadataOptions,

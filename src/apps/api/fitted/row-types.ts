@@ -94,14 +94,15 @@ type ColumnName<R> = [ListsColumns<R>] extends [true]
   : string;
 
 /** The `this` of `fit`: an estimator that names only columns of R. `keyof R` serves generic code. */
-export type NamesColumnsOf<R> =
+export type NamedIn<R> =
   | (NamesColumns<NoInfer<keyof R | Field<R> | ColumnName<R>>> & { readonly params: unknown })
   | void;
 
 type ColumnList = 'columns' | 'drop' | 'categorical' | 'numeric' | 'text' | 'tags';
 
-/** No value has this type. It infers the columns that `table` names, and leaves all checks to the type of the options. */
-type ColumnOptions<Name> = symbol & {
+/** Infers the columns that `table` names. Being callable, it matches no options, and editors offer none of its members. */
+type ColumnOptions<Name> = {
+  (): never;
   readonly table?: { readonly [List in ColumnList]?: readonly Name[] };
 };
 
