@@ -214,7 +214,10 @@ test('margins that are missing, invalid or of no use are errors', async () => {
   const plain = await poisson.fit(X, amounts);
   for (const [call, pattern] of [
     [() => byName.predict([{ a: 1, b: 1 }]), /ERR_DATA.*"m"/],
-    [() => byName.predict([{ a: 1, b: 1, m: null }]), /ERR_DATA.*row 1 .*"m"/],
+    [
+      () => byName.predict([{ a: 1, b: 1, m: null }]),
+      /ERR_DATA rows\[0\]: column "m" needs a number/,
+    ],
     [() => byName.predictOne({ a: 1, b: 1, m: null } as never), /ERR_CONFIG.*"m"/],
     [() => byName.predict(rows, { baseMargin }), /ERR_CONFIG.*"m"/],
     [() => byName.predict([{ a: 1, b: 1, m: 365 }]), /ERR_DATA.*logarithm/],

@@ -58,7 +58,7 @@ test('ElasticNet: cross-validation selects the best alpha of the regularization 
 test('Lasso: errors name the invalid option or data', async () => {
   const plain = new Lasso(options);
   for (const [body, words] of [
-    [() => plain.fit([], []), 'ERR_CONFIG X must have rows'],
+    [() => plain.fit([], []), 'ERR_CONFIG the data must have rows'],
     [() => plain.fit([[1], [2, 3]], [1, 2]), 'ERR_CONFIG row 1 of X'],
     [() => plain.fit([[1], [NaN]], [1, 2]), 'ERR_CONFIG X[1][0]'],
     [() => plain.fit([[1], [2]], [1]), 'ERR_CONFIG y must have 2'],

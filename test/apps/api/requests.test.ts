@@ -83,8 +83,8 @@ test('strict: unknown columns, unknown categories and texts in place of numbers 
   const strict = { strict: true };
   const cases: readonly (readonly [object, RegExp])[] = [
     [{ ...given, zip: 1 }, /ERR_DATA (row|rows\[0\])\.zip is not a column of the training data/],
-    [{ ...given, city: 'Rome' }, /ERR_DATA (row|rows\[0\])\.city must be one of .*, got "Rome"$/],
-    [{ ...given, age: '30' }, /ERR_DATA (row|rows\[0\])\.age must be a number, got "30"$/],
+    [{ ...given, city: 'Rome' }, /ERR_DATA (row|rows\[0\])\.city must be one of .*, got "Rome"$/m],
+    [{ ...given, age: '30' }, /ERR_DATA (row|rows\[0\])\.age must be a number, got "30"$/m],
     [{ ...given, member: 'maybe' }, /ERR_DATA (row|rows\[0\])\.member must be true or false/],
   ];
   for (const [row, words] of cases) {

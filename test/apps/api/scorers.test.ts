@@ -134,7 +134,7 @@ test('metrics follow the columns of a model to which an update has added a class
   const isOld = (_: unknown, row: number) => y[row] !== 'b';
   const first = await bayes().fit(X.filter(isOld), y.filter(isOld));
   const model = await bayes({ warmStart: first }).fit(X, y);
-  assert.equal(model.classes, ['a', 'c', 'd', 'b']);
+  assert.equal(model.classes, ['a', 'b', 'c', 'd']);
   const { logLoss } = await model.score(X, y);
   assertNear(P.logLoss(y, await model.predictProba(X)), logLoss, 'a batch');
   assertNear(

@@ -97,7 +97,7 @@ test('shapValues: handles trees without splits, and rejects invalid calls', asyn
   const refusal = (call: Promise<unknown>) => call.then(() => 'accepted', String);
   assert.match(await refusal(other.shapValues(X)), 'only tree and linear models');
   assert.match(await refusal(other.shapValues(X, { label: 2 })), 'label must be one of 0, 1');
-  assert.match(await refusal(stumps.shapValues([])), 'X must have rows');
+  assert.match(await refusal(stumps.shapValues([])), 'the data must have rows');
 });
 
 test('shapValues: states its scale, which the default loss of boosting may change', async () => {

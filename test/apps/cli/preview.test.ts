@@ -52,7 +52,7 @@ test('preview: shows the most probable rows across batches, numbering unnamed ro
     const own = probabilities.slice(2 * first, 2 * first + 20);
     const best = Int32Array.from({ length: 10 }, (_, i) => (own[2 * i]! > 0.5 ? 0 : 1));
     const found = { kind: 'classes', classes, positiveIndex: 0, best, probabilities: own } as const;
-    glance.add(found, undefined, first);
+    glance.add(found, undefined, { first });
   }
   // 7 i mod 40 is 39, 38 and 37.
   const rows = [18, 35, 12].map((row, i) => [
@@ -70,7 +70,7 @@ test('preview: shows the most probable rows across batches, numbering unnamed ro
 test('preview: regression predictions stay in file order', () => {
   const glance = createPreviewCollector(2, { facts: { schema: { label: { name: 'price' } } } });
   const values = Float64Array.of(1234.5678, 3, 99);
-  glance.add({ kind: 'numbers', values }, undefined, 0);
+  glance.add({ kind: 'numbers', values }, undefined, { first: 0 });
   const text = formatPreview(glance.end(), 3, 80);
   assert.match(text, /row +price\n +1 +1234\.57\n +2 +3\n\nShowing the first 2 of 3 rows\./);
 });

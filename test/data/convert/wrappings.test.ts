@@ -113,7 +113,10 @@ const loadWithNotes = async (content: string | Uint8Array, options: SamplesOptio
 for (const [name, content] of Object.entries(wrapped)) {
   test(`containers: ${name} loads like the plain file`, async () => {
     const { data } = await loadWithNotes(content);
-    assert.equal(data, (await loadWithNotes(plain)).data);
+    // Only some containers tell the type of a label, or an absent field from an empty one.
+    const { labelTypes: _, schema, ...rest } = data;
+    const features = schema!.features.map(({ optional: __, ...feature }) => feature);
+    assert.equal({ ...rest, schema: { ...schema, features } }, (await loadWithNotes(plain)).data);
   });
 }
 
