@@ -7,6 +7,7 @@ import * as arrow from '@uwdata/flechette';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
+import { SystemError } from '../../src/base/errors.ts';
 import { createNpy, createWorkbook, createZip } from '../helpers/archives.ts';
 import { runInProcess } from '../helpers/jobs-in-process.ts';
 import { captureRefusal } from '../helpers/refusal.ts';
@@ -42,7 +43,9 @@ async function train(path: string): Promise<string> {
 let outputs = 0;
 async function predict(model: string, path: string, options: readonly string[] = [], hosts = 1) {
   const out = join(folder, `out-${outputs++}${hosts > 1 ? '/' : ''}`);
-  await runInProcess(['predict', model, path, ...options, '--out', out], hosts);
+  const { done } = await runInProcess(['predict', model, path, ...options, '--out', out], hosts);
+  // As the command ends.
+  if (done.invalidRows) throw new SystemError('ERR_DATA', done.invalidRows.errors[0]);
   const parts = hosts > 1 ? readdirSync(out).filter((name) => name !== '_SUCCESS') : [''];
   return parts.map((name) => readFileSync(join(out, name)));
 }

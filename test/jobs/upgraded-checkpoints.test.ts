@@ -4,6 +4,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { addChecksum } from '../../src/base/checksum.ts';
 import { sumBy, upTo } from '../../src/base/lists.ts';
 import { formatMessage } from '../../src/base/message.ts';
 import { isState, readStates } from '../../src/jobs/checkpoint/files.ts';
@@ -56,7 +57,10 @@ async function interrupt(line: string, directory: string) {
 function editHeaders(directory: string, change: (text: string) => string): void {
   for (const file of readdirSync(directory).filter(isState)) {
     const path = join(directory, file);
-    writeFileSync(path, change(readFileSync(path, 'latin1')), 'latin1');
+    const bytes = readFileSync(path);
+    const end = bytes.indexOf('\n');
+    const header = addChecksum(JSON.parse(change(bytes.toString('utf8', 0, end))));
+    writeFileSync(path, Buffer.concat([Buffer.from(JSON.stringify(header)), bytes.subarray(end)]));
   }
 }
 
