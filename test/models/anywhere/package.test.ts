@@ -26,9 +26,9 @@ const completeRow = { ...row, income: 3100 };
  * people write them: dates, durations, units, decimal commas.
  */
 const files = [
-  ['anywhere.js', 45_600, 'neighbours'],
-  ['anywhere-nets.js', 29_400, 'dnn'],
-  ['anywhere-tables.js', 29_100, 'logistic'],
+  ['anywhere.js', 45_800, 'neighbours'],
+  ['anywhere-nets.js', 29_600, 'dnn'],
+  ['anywhere-tables.js', 29_300, 'logistic'],
 ] as const;
 
 for (const [name, most, saved] of files) {

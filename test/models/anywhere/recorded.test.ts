@@ -72,12 +72,13 @@ const isSame = (found: Prediction, wanted: string) =>
 
 /**
  * Other cells of a file may decide the format of one, if the model has no record of it: `mixed`. Columns without
- * names, as in `plain` and those of `lightgbm`, are no columns of an object. Random numbers of `lda` depend on the
+ * names, as in `days`, `plain` and those of `lightgbm`, are no columns of an object. Random numbers of `lda` depend on the
  * number of a document.
  */
 const unlike = [
   'mixed/mlr',
   'mixed/random-forest',
+  'days/model',
   'plain/mlr',
   'plain/random-forest',
   'others/lightgbm',
