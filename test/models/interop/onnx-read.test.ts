@@ -364,7 +364,7 @@ test('onnx: a linear model without an imputer refuses a missing number', async (
   );
   assert.is(taken.predictOne({ age: 3 }), 6.5);
   const many = Array.from({ length: 5000 }, (_, i) => ({ age: i === 4000 ? null : i }));
-  assert.match(await captureRefusal(() => taken.predict(many)), /^ERR_DATA .*row 4001 .*"age"/);
+  assert.match(await captureRefusal(() => taken.predict(many)), /^ERR_DATA rows\[4000\].*"age"/);
   assert.match(
     await captureRefusal(() => taken.predict([{ age: 3 }, { age: null }])),
     /^ERR_DATA .*age.* no imputer/,

@@ -368,6 +368,7 @@ declareNoOptions(RegressionModel, ['truncate']);
 declareCalls(RegressionModel, {
   shapValues: marginKeys,
   predict: true,
+  predictIntervals: true,
   score: true,
   report: true,
   explain: true,
