@@ -95,7 +95,7 @@ for (const [name, format] of Object.entries(vectorForms)) {
 
 test('a short vector is rejected unless the training data had short vectors', async () => {
   const trained = await load(writeJson([...vectors, null]), { coded: true });
-  assert.throws(() => encode(trained, [[1, 2]]), /the row must have "x.2"/);
+  assert.throws(() => encode(trained, [[1, 2]]), /row.x must have 6 numbers, or be null, got 2/);
   assert.equal(encode(trained, [[], null]).flat(), new Array(2 * SIZE).fill(NaN));
   const lists = [[1.5, 2.5], [3.5], [2.5, 1.5]];
   const ragged = await load(writeJson(lists), { coded: true });
