@@ -1,13 +1,13 @@
 // The test score of a search or of auto comes from rows that had no part in the choice.
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
-import { isState } from '../../src/jobs/checkpoint/files.ts';
 import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
+import { editHeaders } from '../helpers/edit-headers.ts';
 import { longTest } from '../helpers/long.ts';
 import { trainInFolder } from '../helpers/split-data.ts';
 
@@ -133,15 +133,9 @@ test('a search that has begun on all rows keeps its winner, and another search g
   writeDays(0);
   const [onAll, reserved] = [await trainUntil('--test @days.csv'), await trainUntil('--json')];
   await trainUntil('--test @days.csv --checkpoint @old', onAll.runs / 2).catch(String);
-  for (const file of readdirSync(join(folder, 'old')).filter(isState)) {
-    const path = join(folder, 'old', file);
-    const text = readFileSync(path, 'latin1');
-    writeFileSync(
-      path,
-      text.replace(/"(reservedTests|testSplit)"/g, (key) => key.toUpperCase()),
-      'latin1',
-    );
-  }
+  editHeaders(join(folder, 'old'), (text) =>
+    text.replace(/"(reservedTests|testSplit)"/g, (key) => key.toUpperCase()),
+  );
   const { result } = await trainUntil('--checkpoint @old');
   assert.equal(result, [...onAll.result.slice(0, 2), reserved.result[2]]);
 });

@@ -1,16 +1,16 @@
 // What a checkpoint keeps when the release changes: see src/jobs/checkpoint/upgrade.ts. stored-states.test.ts and
 // stored-checkpoints.test.ts resume the states of all releases.
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { addChecksum } from '../../src/base/checksum.ts';
 import { sumBy, upTo } from '../../src/base/lists.ts';
 import { formatMessage } from '../../src/base/message.ts';
-import { isState, readStates } from '../../src/jobs/checkpoint/files.ts';
+import { readStates } from '../../src/jobs/checkpoint/files.ts';
 import { listMissedChanges, type Change } from '../../src/jobs/checkpoint/upgrade.ts';
 import type { JobHooks } from '../../src/jobs/job.ts';
 import { packageFolder, withFolder } from '../helpers/command.ts';
+import { editHeaders } from '../helpers/edit-headers.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 import { makeHost } from '../helpers/threadless.ts';
 
@@ -52,16 +52,6 @@ async function interrupt(line: string, directory: string) {
   );
   assert.is(thrown, failure);
   return readStates(directory, readHooks);
-}
-
-function editHeaders(directory: string, change: (text: string) => string): void {
-  for (const file of readdirSync(directory).filter(isState)) {
-    const path = join(directory, file);
-    const bytes = readFileSync(path);
-    const end = bytes.indexOf('\n');
-    const header = addChecksum(JSON.parse(change(bytes.toString('utf8', 0, end))));
-    writeFileSync(path, Buffer.concat([Buffer.from(JSON.stringify(header)), bytes.subarray(end)]));
-  }
 }
 
 /** No run resumes from the state of another program. */

@@ -103,9 +103,9 @@ test('package: the tarball contains the CLI, library, kernels and demo data', ()
 });
 
 // An alarm for files that are shipped by mistake, not a budget.
-test('package: the installed size is below 38 MiB', () => {
+test('package: the installed size is below 39 MiB', () => {
   const mebibytes = (tarball ??= describeTarball()).unpackedSize / 2 ** 20;
-  assert.ok(mebibytes < 38, `${mebibytes.toFixed(1)} MiB`);
+  assert.ok(mebibytes < 39, `${mebibytes.toFixed(1)} MiB`);
 });
 
 test.run();

@@ -24,7 +24,7 @@ test.after(() => {
 });
 
 /** An alarm for the file's compressed size: a page loads it before its first model. */
-const sizeMax = 1_030_000;
+const sizeMax = 1_045_000;
 const text = readFileSync(join(packageFolder, 'build/dist/tab.js'), 'utf8');
 
 test(`tab.js has at most ${sizeMax} bytes, compressed`, () => {

@@ -60,7 +60,11 @@ async function loadFiles(files: readonly (string | Uint8Array)[], options: Sampl
   };
 }
 
-const load = async (...args: Parameters<typeof loadFiles>) => (await loadFiles(...args)).summary;
+/** Without the types of the labels, which CSV does not have. */
+async function load(...args: Parameters<typeof loadFiles>) {
+  const { labelTypes: _, ...summary } = (await loadFiles(...args)).summary;
+  return summary;
+}
 
 const optionSets: readonly SamplesOptions[] = [
   {},
