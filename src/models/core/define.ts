@@ -28,7 +28,7 @@ import { withLabelScaling } from './prepare/label-scaling.ts';
 import { withNonEmptyColumns } from './prepare/non-empty-columns.ts';
 import { weightsOption, withSampleWeights } from './prepare/sample-weights.ts';
 import { addShuffling } from './prepare/shuffling.ts';
-import { isScalingNonzeros } from './settings/settings.ts';
+import { getReplayed, isScalingNonzeros } from './settings/settings.ts';
 import { listFittedTensors, type FitMetrics, type FitResult } from './train/fit-result.ts';
 import { withFittingMethods } from './train/fit-threads.ts';
 import { addSeenWeight, describeShare } from './warm-start/evidence.ts';
@@ -92,8 +92,9 @@ type Training = {
 async function finishTraining(
   session: Session,
   { run, facts: own, tensors: addresses, evaluate, ...results }: FitResult,
-  { definition, request: { data, test }, warm }: Training,
+  { definition, request, warm }: Training,
 ): Promise<TrainOutcome> {
+  const { data, test } = request;
   const { name, state, test: score = definition.evaluate } = definition;
   const shared = data.kind === 'samples' && {
     ...columnMetadata(data),
@@ -101,7 +102,8 @@ async function finishTraining(
   };
   const facts = { ...shared, ...own };
   const fitted = { model: name, facts, tensors: listFittedTensors(state, facts, addresses) };
-  const ownShare = Number(results.settings?.options['updateShare']?.value ?? 1);
+  const chosenShare = results.settings?.options['updateShare']?.value;
+  const ownShare = Number(chosenShare ?? getReplayed(request, 'updateShare') ?? 1);
   const { trained: unscored = fitted, updateShare } = (await warm?.finish(fitted, ownShare)) ?? {};
   if (evaluate !== undefined || test !== undefined) await session.arrived?.(unscored);
   const {
