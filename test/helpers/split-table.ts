@@ -32,7 +32,7 @@ type Table = ReturnType<typeof splitTable>;
 export function profileTable(lab: Lab, { rows, fields, columns, state }: Table, distinctMax = 100) {
   const [facts, texts] = [zeros(lab, fields * FACTS), zeros(lab, (1 + fields * rows) * 32)];
   const work = [zeros(lab, (rows + 1) * 16), zeros(lab, (4 * rows + 1) * 4)] as const;
-  const options = [zeros(lab, fields), distinctMax, 0, 0] as const;
+  const options = [zeros(lab, fields), 0, distinctMax, 0, 0] as const;
   lab.kernels.table_profile(rows, 0, fields, columns, state, ...options, facts, texts, ...work);
   return { facts, texts };
 }

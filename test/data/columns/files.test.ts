@@ -54,17 +54,15 @@ async function loadFiles(files: readonly (string | Uint8Array)[], options: Sampl
   const samples = await loadPlainSamples({ ...host, pool: { ...host.pool, run } }, paths, options);
   // Addresses depend on the blocks.
   const targets = samples.targets?.map(({ name, classes }) => ({ name, classes }));
+  // CSV has no types of labels.
+  const { labelTypes: _, ...untyped } = samples;
   return {
     samples,
-    summary: JSON.stringify({ ...samples, blockRows: [], targets, conversions }, null, 1),
+    summary: JSON.stringify({ ...untyped, blockRows: [], targets, conversions }, null, 1),
   };
 }
 
-/** Without the types of the labels, which CSV does not have. */
-async function load(...args: Parameters<typeof loadFiles>) {
-  const { labelTypes: _, ...summary } = (await loadFiles(...args)).summary;
-  return summary;
-}
+const load = async (...args: Parameters<typeof loadFiles>) => (await loadFiles(...args)).summary;
 
 const optionSets: readonly SamplesOptions[] = [
   {},
