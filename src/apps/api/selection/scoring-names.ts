@@ -15,7 +15,7 @@ type SignedKey = MetricKey | `neg${Capitalize<MetricKey>}`;
 export type ScoringName = SignedKey | Separated<SignedKey, '_'> | Separated<SignedKey, '-'>;
 
 /**
- * `Name`, unless it is a literal that names no metric. A model of your own, which has no `save`, may report any.
+ * `Name`, unless it is a literal that names no metric. A custom model, which has no `save`, may report any.
  * So may one of several targets, as in `price.rmse`.
  */
 export type CheckedScoring<Name extends string, Fitted> = string extends Name
